@@ -8,7 +8,7 @@ use super::Remote;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AccountingCommand {
-    /// Close the books before a date, for good. What arrives later counts on the first open day
+    /// Close the books before a date, for good. A later entry counts on the first open day
     #[command(after_help = "Example:\n  tandem accounting close --issuer tandem-ltd --until 2027-02-01")]
     Close {
         /// The issuer whose books are closed. Default: all of your own books

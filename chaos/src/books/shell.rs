@@ -214,7 +214,7 @@ impl Shell {
         self.state.billing.accounts().get(&tenant).map(|account| account.balance).unwrap_or_default()
     }
 
-    /// What each ledger has gained since it had these sums.
+    /// The amount that each ledger has gained since it had these sums.
     fn credits_since(&self, before: &BTreeMap<TenantId, (i64, i64)>) -> Vec<(String, i64)> {
         let credit = |(payer, (sum, _)): (&TenantId, &(i64, i64))| {
             (self.name_of(*payer), sum - before.get(payer).map_or(0, |(sum, _)| *sum))

@@ -22,7 +22,7 @@ use crate::books::scenario::{CENT, Step};
 const RECEIVABLES: &str = "owed by";
 const ALWAYS: Period = Period { since: Cut::START, until: Cut::END, zone: None };
 
-/// What the auditor has seen outside the books.
+/// The facts that the auditor has seen outside the books.
 #[derive(Default)]
 pub(super) struct Records {
     /// The money in each seller's bank.
@@ -100,7 +100,7 @@ impl Shell {
         )
     }
 
-    /// Nobody is dunned for more than it owes. A refund counts with its tax, although its invoice is still to come.
+    /// No tenant is dunned for more than it owes. A refund counts with its tax before its invoice is issued.
     pub(in crate::books) fn dunned_without_debt(&self) -> Option<String> {
         let (state, billing) = (&self.state, &self.state.billing);
         let dunned = billing

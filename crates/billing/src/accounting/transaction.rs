@@ -9,7 +9,7 @@ use super::creditors::creditor_of;
 /// The ISO 4217 code for "no currency".
 const UNKNOWN_CURRENCY: &str = "XXX";
 
-/// What a transaction stands for.
+/// The event that a transaction stands for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Subject {
     BroughtForward,

@@ -58,7 +58,7 @@ impl Remainder<'_> {
 }
 
 impl StoredDocument {
-    /// What credit notes and refunds have left of `invoice`, whose content this is.
+    /// The part that credit notes and refunds have left of `invoice`, whose content this is.
     pub fn remainder<'a>(
         &self,
         state: &'a State,

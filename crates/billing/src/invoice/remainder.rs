@@ -1,4 +1,4 @@
-//! What credit notes and refunds have left of an invoice's lines, and the credit note that names some of them.
+//! The rest of an invoice's lines after credit notes and refunds, and the credit note that names some of them.
 
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{InvoicePart, LedgerSource, ReversedLine, ReversedSubject};

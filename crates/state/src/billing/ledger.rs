@@ -32,7 +32,7 @@ pub(super) struct Facts {
     pub(super) date: Option<Day>,
 }
 
-/// What is known of money that has arrived.
+/// The known facts of money that has arrived.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Receipt<'a> {
     /// The invoice that it pays first, or empty.

@@ -1,4 +1,4 @@
-//! What the state keeps of a document's lines: their sums by kind, and the lines that a credit note reverses.
+//! The stored facts of a document's lines: their sums by kind, and the lines that a credit note reverses.
 
 use tandem_encoding::Record;
 

@@ -101,8 +101,8 @@ pub struct NumberSupplier {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub max_setup_cost: Option<Money>,
-    /// Cost of a ported number. What the supplier charges each month for a number that was ported to it. The report on
-    /// numbers needs it, because a port has no offer.
+    /// Cost of a ported number. The monthly price that the supplier charges for a number that was ported to it. The
+    /// report on numbers needs it, because a port has no offer.
     #[n(90, since = 6)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ported_cost: Option<PortedCost>,

@@ -249,7 +249,7 @@ pub struct CreditedLineBody {
     pub amount: Option<Money>,
 }
 
-/// What a credit note would return.
+/// The amounts that a credit note would return.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
 pub(crate) struct CreditNotePreviewView {
     /// Total. The credited amount, including tax. Example: `"96.90"`.

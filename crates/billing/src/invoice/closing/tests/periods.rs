@@ -21,7 +21,7 @@ fn period(since: &str, until: &str) -> Period {
     Period { since, until, zone: None }
 }
 
-/// What each account is credited.
+/// The credit of each account.
 fn sums(all: impl IntoIterator<Item = Transaction>) -> BTreeMap<String, Money> {
     let mut sums = BTreeMap::<String, Money>::new();
     for (account, amount) in
@@ -38,7 +38,7 @@ impl Provider {
         Books { state: &self.state, source: &self.ledger, period, now: self.state.time }
     }
 
-    /// What the journal of a period credits to the accounts that begin so.
+    /// The sum that the journal of a period credits to the accounts that begin so.
     fn credited(&self, accounts: &str, period: &Period) -> String {
         let all = self.books(period).journal([ACME].into_iter(), None).flat_map(|item| item.unwrap().1);
         sums(all)
