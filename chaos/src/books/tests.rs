@@ -69,12 +69,7 @@ fn the_books_of_any_year_agree_with_the_model() {
 
 #[test]
 fn a_charge_and_its_full_correction_leave_every_account_at_zero() {
-    // This seed shows a fault that is not fixed: after a credit note for a share, a refund can use up the invoice, and
-    // its account then bears what other accounts should. The fix must remove this exception.
-    let open_fault = 46;
-    assert!(simulate_round_trip(open_fault, Mutant::None).is_err());
     let failures: Vec<_> = chosen_seeds()
-        .filter(|seed| *seed != open_fault)
         .filter_map(|seed| Some((seed, simulate_round_trip(seed, Mutant::None).err()?)))
         .collect();
     failures.iter().take(SHOWN_MAX).for_each(|(seed, failure)| println!("# seed {seed}\n{failure}"));

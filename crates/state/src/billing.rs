@@ -80,7 +80,7 @@ pub use ledger_action::LedgerAction;
 pub(crate) use meter::MoreLines;
 pub use meter::{Fee, FeeItem, FeeKind, Meter, MeterKey};
 pub use node_allowance::NodeAllowance;
-pub use parts::{InvoicePart, ReversedLine, ReversedSubject};
+pub use parts::{InvoicePart, ReversedLine, ReversedSubject, UsageRest};
 pub use peppol::{check_peppol_id, is_retired_peppol_id};
 pub use period::{BillingPeriod, Books, Coverage, Legacy};
 pub(crate) use receivable::REOPENED_MS;

@@ -70,6 +70,8 @@ pub(super) struct Account {
     pub(super) listed: Vec<Listed>,
     /// The sum of the credit notes for each invoice.
     pub(super) credited: BTreeMap<String, i64>,
+    /// Each credit note of an invoice: its amount, and the refunds before it.
+    pub(super) notes: BTreeMap<String, Vec<(i64, i64)>>,
     /// The invoices of which a credit note has named a line.
     pub(super) named: BTreeSet<String>,
     /// Payments, and the other credits that are on no document and count as money.

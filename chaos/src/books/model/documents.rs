@@ -139,6 +139,8 @@ impl Account {
                 compare("tax", || format!("{name} on {number}"), actual, -share(*tax, amount, total), CENT)?;
             }
         }
+        let refunds = self.refunded_of(invoice);
+        self.notes.entry(invoice.to_owned()).or_default().push((amount, refunds));
         *self.credited.entry(invoice.to_owned()).or_default() += amount;
         self.keep(note)
     }
@@ -147,6 +149,16 @@ impl Account {
     pub(super) fn refunded_of(&self, number: &str) -> i64 {
         let own = self.booked.values().filter(|one| one.documents == [number]);
         (own.map(|one| one.refunded).sum::<i64>() + CENT / 2) / CENT * CENT
+    }
+
+    /// The rest of a fee, after each credit note and then the write-offs have taken their share of what was left.
+    pub(super) fn rest_of_fee(&self, number: &str, mut fee: i64) -> i64 {
+        let ((left, mut uncredited), mut refunds) = (self.left_of(number), 0);
+        for (amount, earlier) in self.notes.get(number).into_iter().flatten() {
+            fee = share(fee, uncredited - earlier - amount, uncredited - earlier);
+            (uncredited, refunds) = (uncredited - amount, *earlier);
+        }
+        share(fee, (left - refunds).max(0), uncredited - refunds)
     }
 
     /// The most that an undo can return of an invoice that has a credit note or write-off.

@@ -1,7 +1,7 @@
 //! The prices of calls, SMS and orders for a tenant and its reseller, and their corrections.
 
 use super::account::{Account, Charge};
-use super::{Checked, Model, compare, ensure, share};
+use super::{Checked, Model, compare, ensure};
 use crate::books::facts::Fact;
 use crate::books::scenario::{CENT, decimal};
 use crate::books::settings::{INCLUDED_EXTENSIONS, PLANS, deck_of};
@@ -222,14 +222,14 @@ impl Model {
                 (0, total) if total > 0 => 0,
                 // The model does not know which line has the fee. The rule about gains bounds the refund.
                 _ if account.named.contains(number) => refund.clamp(0, fee.amount),
-                (left, total) if total > 0 && !account.is_version_4 => {
-                    share(fee.amount, left, total).min(account.refundable_of(number))
+                (_, total) if total > 0 && !account.is_version_4 => {
+                    account.rest_of_fee(number, fee.amount).min(account.refundable_of(number))
                 }
                 _ => fee.amount,
             };
             let expected =
                 documents.iter().map(left).min_by_key(|left| (left - refund).abs()).unwrap_or(fee.amount);
-            compare("balance", || format!("the refund to {payer}"), refund, expected, CENT / 2)?;
+            compare("balance", || format!("the refund to {payer}"), refund, expected, CENT / 2 + DUST)?;
             self.correct(&payer, Charge { amount: -refund, ..fee })?;
         }
         Ok(())

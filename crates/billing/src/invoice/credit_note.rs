@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{InvoiceFiles, LedgerSource, Tax, TaxSum, Treatment};
+use tandem_state::billing::{InvoiceFiles, LedgerSource, ReversedLine, Tax, TaxSum, Treatment};
 use tandem_state::config::{Invoice, Issuer, Pricing};
 use tandem_state::{State, TenantId};
 
@@ -34,26 +34,35 @@ impl Remainder<'_> {
             let note = self.statement().reversal(&invoice.number, (Money(0), amount), reason);
             original.clone().correction(&invoice.number, note.lines, note.taxes)
         };
-        let CreditNote { statement, facts } = self.dated(note);
+        let CreditNote { statement, facts } = self.complete(note, Vec::new());
         CreditNote { facts: InvoiceFiles { parts: self.parts_of(statement.net), ..facts }, statement }
     }
 
     /// The credit note for some lines, each with its own taxes. An error says which line is wrong.
     pub fn credit_lines(&self, named: &[NamedLine], reason: &str) -> Result<CreditNote, String> {
         let (note, reversed) = self.reverse(named, reason)?;
-        let CreditNote { statement, mut facts } = self.dated(note);
+        let CreditNote { statement, mut facts } = self.complete(note, reversed);
         if self.ends_with(statement.total) {
             facts.parts = self.parts_of(statement.net);
         }
-        Ok(CreditNote { statement, facts: InvoiceFiles { reversed, ..facts } })
+        Ok(CreditNote { statement, facts })
     }
 
-    fn dated(&self, mut statement: Statement) -> CreditNote {
+    fn complete(&self, mut statement: Statement, reversed: Vec<ReversedLine>) -> CreditNote {
         let (state, invoice, _) = self.subject();
         statement.issued =
             date_at(state, invoice.tenant, &creditor_of_invoice(state, invoice), state.time).to_string();
         statement.update_addressing(state, invoice);
-        CreditNote { facts: statement.facts(), statement }
+        let note = Invoice {
+            total: statement.total.value(),
+            taxes: statement.tax_sums(),
+            reversed,
+            ..Invoice::default()
+        };
+        let (earlier_refunds, usage_left) = (state.billing.refunded(invoice), self.usage_after(&note));
+        let facts =
+            InvoiceFiles { earlier_refunds, usage_left, reversed: note.reversed, ..statement.facts() };
+        CreditNote { facts, statement }
     }
 }
 

@@ -1,7 +1,7 @@
 //! The rest of an invoice's lines after credit notes and refunds, and the credit note that names some of them.
 
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{InvoicePart, LedgerSource, ReversedLine, ReversedSubject};
+use tandem_state::billing::{InvoicePart, LedgerSource, ReversedLine, ReversedSubject, UsageRest};
 use tandem_state::config::{Invoice, Pricing};
 use tandem_state::{EntryKind, LedgerEntry, State};
 
@@ -131,21 +131,30 @@ impl<'a> Remainder<'a> {
         self.total = rest;
     }
 
-    /// The refund's own invoice returns its tax. After a credit note for a share, a refund can be more than is left of
-    /// its line. The line is then negative, so that the last credit note brings each account to zero.
+    /// The calls and SMS that a further credit note leaves.
+    pub(super) fn usage_after(&self, note: &Invoice) -> Vec<UsageRest> {
+        let (mut rest, rows) = (self.clone(), self.original.tax_lines());
+        rest.take_note(note);
+        let with_tax = |(line, left): (&Line, Money)| {
+            let added = line.taxes.iter().filter(|_| self.original.pricing == Pricing::Net);
+            let percent = added.filter_map(|row| rows.get(*row)).map(|row| row.percent).sum();
+            UsageRest { subject: subject_of(line), gross: left.share(WHOLE.plus(percent), WHOLE) }
+        };
+        let is_usage =
+            |line: &Line| matches!(line.kind, LineKind::Calls | LineKind::Sms) && line.corrects.is_none();
+        self.original.lines.iter().zip(rest.lines).filter(|(line, _)| is_usage(line)).map(with_tax).collect()
+    }
+
+    /// The refund's own invoice returns its tax. Staff can refund more than a call has cost. Its line is then negative,
+    /// so that the last credit note brings each account to zero.
     fn take_refund(&mut self, one: &LedgerEntry) {
         let Some((booking, product)) =
             one.booking.as_deref().and_then(|booking| Some((booking, booking.product?)))
         else {
             return;
         };
-        let subject = match one.entry.kind {
-            EntryKind::Sms => ReversedSubject::Sms,
-            EntryKind::Order => ReversedSubject::Fee(one.entry.reason.clone()),
-            _ => ReversedSubject::Calls(
-                booking.corrects.as_ref().and_then(|charge| charge.call).map(|(_, class)| class),
-            ),
-        };
+        let Some(charge) = &booking.corrects else { return };
+        let subject = ReversedSubject::of_refund(&one.entry, charge);
         let gross = WHOLE.plus(booking.treatment.percent_on(product));
         let is_printed_net = self.original.pricing == Pricing::Net;
         let mut rest = match (is_printed_net, booking.treatment.pricing) {
@@ -343,7 +352,6 @@ impl<'a> Remainder<'a> {
             amount: amount.value(),
             whole: alike().map(|(other, _)| other.amount.value()).sum(),
             left: left.minus(taken.map(|(.., amount)| amount.value()).sum()),
-            refunded: self.state.billing.refunded(self.invoice),
             subject: subject.clone(),
         }
     }

@@ -12,7 +12,7 @@ use super::money::Money;
 use super::month::mail_invoice;
 use super::{
     Billing, ChargeKind, ClosedMonth, Coverage, Creditor, Day, EntryKind, FeeKind, InvoiceBuyer, InvoicePart,
-    NewEntry, ReversedLine, TaxSum, Treatment, legacy, levy_title,
+    NewEntry, ReversedLine, TaxSum, Treatment, UsageRest, legacy, levy_title,
 };
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_non_blank_len, invalid};
@@ -76,6 +76,12 @@ pub struct InvoiceFiles {
     pub parts: Vec<InvoicePart>,
     #[n(23, since = 6)]
     pub reversed: Vec<ReversedLine>,
+    /// For a credit note: the refunds with which it was computed. The invoice must have had no further one.
+    #[n(24, since = 6)]
+    pub earlier_refunds: Money,
+    /// For a credit note: what it leaves of its invoice's calls and SMS.
+    #[n(25, since = 6)]
+    pub usage_left: Vec<UsageRest>,
 }
 
 /// A document's tax in the currency of its issuer, if that is another.
@@ -134,6 +140,12 @@ pub(crate) fn issue_credit_note(
     let known = known.ok_or_else(|| Refusal::NoSuch(format!("invoice {invoice}")))?.clone();
     state.billing.account_of(&state.common, known.tenant)?;
     state.billing.start_books(&state.common, known.tenant);
+    if files.earlier_refunds != state.billing.refunded(&known) && !legacy::refunds_cancelled_calls(state) {
+        return Err(Refusal::Conflict(reason!(
+            WrongState,
+            "a charge of invoice {invoice} was just refunded; try again"
+        )));
+    }
     let left = state.billing.creditable(&state.common, &known);
     if left <= Money(0) && !legacy::predates_dates(state) {
         let why = reason!(OutOfRange, "cannot be credited, because nothing is left of invoice {invoice}");
@@ -153,7 +165,10 @@ pub(crate) fn issue_credit_note(
     let coverage = (!legacy::predates_books(state)).then(Coverage::default);
     let note =
         Invoice { tenant, from, until, total, corrects, issuer, coverage, reseller, ..Invoice::default() };
-    store_invoice(state, step, files, note)?;
+    store_invoice(state, step, files, Invoice { earlier_refunds: files.earlier_refunds, ..note })?;
+    if let Some(account) = state.billing.accounts.get_mut(&tenant).filter(|_| !files.usage_left.is_empty()) {
+        account.books.usage_left.insert(invoice.to_owned(), files.usage_left.clone());
+    }
     let name = format!("credit note {}", files.number);
     let surcharges = stated_surcharges(files);
     let rest = amount.plus(surcharges.values().copied().sum());

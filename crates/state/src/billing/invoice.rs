@@ -115,6 +115,10 @@ pub struct Invoice {
     #[n(26, since = 6)]
     #[serde(skip)]
     pub reversed: Vec<ReversedLine>,
+    /// For a credit note: the refunds of its invoice's charges before it, with tax.
+    #[n(27, since = 6)]
+    #[serde(skip)]
+    pub earlier_refunds: Money,
 }
 
 impl Invoice {

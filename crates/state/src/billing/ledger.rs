@@ -8,7 +8,7 @@ use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{
     Account, Billing, Booking, Books, CallUsage, ChargeKind, Corrected, Correction, Creditor, Day, EntryKind,
-    LedgerEntry, NewEntry, Treatment, legacy, refund_room,
+    LedgerEntry, NewEntry, ReversedSubject, Treatment, legacy, refund_room,
 };
 use crate::bounds::{ACTION_MAX, CORRECTIONS_MAX, check_len, check_non_blank_len, invalid};
 use crate::config::{Common, Issuer};
@@ -338,6 +338,7 @@ impl Billing {
             account.note_refund(
                 corrected,
                 charge,
+                &ReversedSubject::of_refund(&entry, charge),
                 entry.amount.plus(treatment.added_tax(*kind, entry.amount)),
             );
         }

@@ -3,7 +3,7 @@
 use tandem_encoding::Record;
 
 use super::money::Money;
-use super::{ChargeKind, TaxCategory};
+use super::{ChargeKind, Corrected, EntryKind, NewEntry, TaxCategory};
 use crate::numbers::class::NumberClass;
 
 /// The net sum of a document's lines of one kind, or of one surcharge. The parts add up to the document's net amount.
@@ -45,9 +45,15 @@ pub struct ReversedLine {
     /// The part of `whole` that is left after this note.
     #[n(5)]
     pub left: Money,
-    /// The refunds of the invoice's charges before this note, with tax.
-    #[n(6)]
-    pub refunded: Money,
+}
+
+/// The part of an invoice's line of calls or SMS that is not returned yet, with tax.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct UsageRest {
+    #[n(1)]
+    pub subject: ReversedSubject,
+    #[n(2)]
+    pub gross: Money,
 }
 
 /// The charges of a line, as far as a later refund can concern them.
@@ -67,6 +73,15 @@ pub enum ReversedSubject {
 }
 
 impl ReversedSubject {
+    /// The subject of the line that has the charge which this entry refunds.
+    pub fn of_refund(entry: &NewEntry, charge: &Corrected) -> ReversedSubject {
+        match entry.kind {
+            EntryKind::Sms => ReversedSubject::Sms,
+            EntryKind::Order => ReversedSubject::Fee(entry.reason.clone()),
+            _ => ReversedSubject::Calls(charge.call.map(|(_, class)| class)),
+        }
+    }
+
     /// Whether a charge with the other subject can be on a line with this one.
     pub fn covers(&self, charge: &ReversedSubject) -> bool {
         match (self, charge) {
@@ -75,5 +90,19 @@ impl ReversedSubject {
             }
             _ => self == charge,
         }
+    }
+}
+
+impl UsageRest {
+    /// Takes a refund from the lines that can have its charge, and returns the part that fits. An older invoice can
+    /// lack such a line, and then sets no limit.
+    pub(super) fn take(rests: &mut [UsageRest], charge: &ReversedSubject, gross: Money) -> Money {
+        let mut fitting: Option<Money> = None;
+        for rest in rests.iter_mut().filter(|rest| rest.subject.covers(charge)) {
+            let sum = fitting.get_or_insert_default();
+            let taken = gross.minus(*sum).min(rest.gross).max(Money(0));
+            (*sum, rest.gross) = (sum.plus(taken), rest.gross.minus(taken));
+        }
+        fitting.unwrap_or(gross)
     }
 }

@@ -7,8 +7,8 @@ use tandem_encoding::Record;
 
 use super::money::Money;
 use super::{
-    Account, Billing, ChargeKind, Claims, ClosedMonth, Corrected, Creditor, PlanSubscription, Treatment,
-    legacy,
+    Account, Billing, ChargeKind, Claims, ClosedMonth, Corrected, Creditor, PlanSubscription,
+    ReversedSubject, Treatment, UsageRest, legacy,
 };
 use crate::config::{Common, InvoiceSettings};
 use crate::ids::{ClusterTime, TenantId};
@@ -57,6 +57,9 @@ pub struct Books {
     pub(super) billed_before: ClusterTime,
     #[n(14)]
     pub(super) claims: Claims,
+    /// The calls and SMS that can still be refunded, for each invoice that has a credit note.
+    #[n(15, since = 6)]
+    pub(super) usage_left: OrdMap<String, Vec<UsageRest>>,
 }
 
 /// The sums of charges that await their invoice.
@@ -263,7 +266,16 @@ impl Account {
     }
 
     /// Counts a refund against the invoice of its charge, unless both will be on the same invoice.
-    pub(super) fn note_refund(&mut self, invoice: Option<String>, charge: &Corrected, amount: Money) {
+    pub(super) fn note_refund(
+        &mut self,
+        invoice: Option<String>,
+        charge: &Corrected,
+        subject: &ReversedSubject,
+        amount: Money,
+    ) {
+        if let Some(rests) = invoice.as_ref().and_then(|number| self.books.usage_left.get_mut(number)) {
+            UsageRest::take(rests, subject, amount);
+        }
         let sum = match invoice {
             Some(number) => Some(self.books.refunded.entry(number).or_default()),
             None => {

@@ -7,7 +7,7 @@ use tandem_callflow::reason;
 
 use super::currency::minor_unit;
 use super::money::Money;
-use super::{Billing, ChargeKind, Corrected, ReversedLine, ReversedSubject, legacy};
+use super::{Billing, ChargeKind, Corrected, ReversedLine, ReversedSubject, UsageRest, legacy};
 use crate::bounds::invalid;
 use crate::config::{Common, Invoice};
 use crate::ids::TenantId;
@@ -19,10 +19,8 @@ use crate::tables::State;
 pub struct RefundRoom<'a> {
     common: &'a Common,
     billing: &'a Billing,
-    /// The gross amounts that are left, by invoice number.
-    left: BTreeMap<&'a str, Money>,
-    /// The prices that are left of the lines that credit notes name, by invoice number and line.
-    left_of_lines: BTreeMap<(&'a str, u32), Money>,
+    /// The gross amounts that are left of each invoice, and of its lines.
+    left: BTreeMap<&'a str, (Money, Vec<UsageRest>)>,
 }
 
 impl<'a> RefundRoom<'a> {
@@ -31,7 +29,7 @@ impl<'a> RefundRoom<'a> {
     }
 
     fn of(common: &'a Common, billing: &'a Billing) -> RefundRoom<'a> {
-        RefundRoom { common, billing, left: BTreeMap::new(), left_of_lines: BTreeMap::new() }
+        RefundRoom { common, billing, left: BTreeMap::new() }
     }
 
     /// The part of a failed message's price that goes back to its payer.
@@ -59,27 +57,21 @@ impl<'a> RefundRoom<'a> {
         payer: TenantId,
         charge: &Corrected,
         (kind, subject): (ChargeKind, &ReversedSubject),
-        mut amount: Money,
+        amount: Money,
     ) -> Money {
         let (common, billing) = (self.common, self.billing);
         let invoice =
             common.invoice_with(payer, charge).filter(|one| billing.cancelled(common, one) > Money(0));
         let Some(invoice) = invoice.filter(|_| amount > Money(0)) else { return amount };
-        if let Some(line) =
-            common.credit_notes_of(&invoice.number).filter_map(|note| naming(note, subject)).last()
-        {
-            let since = billing.refunded(invoice).minus(line.refunded);
-            let left =
-                self.left_of_lines.entry((&invoice.number, line.line)).or_insert(line.left.minus(since));
-            amount = amount.min(*left).max(Money(0));
-            *left = left.minus(amount);
-        }
-        let treatment =
-            billing.accounts.get(&payer).and_then(|one| one.books.treatment_of_refund(common, payer, charge));
+        let books = billing.accounts.get(&payer).map(|account| &account.books);
+        let treatment = books.and_then(|books| books.treatment_of_refund(common, payer, charge));
         let tax = treatment.map(|treatment| treatment.added_tax(kind, amount));
         let gross = amount.plus(tax.unwrap_or_default());
-        let left = self.left.entry(&invoice.number).or_insert_with(|| billing.creditable(common, invoice));
-        let fitting = gross.min(*left);
+        let (left, lines) = self.left.entry(&invoice.number).or_insert_with(|| {
+            let lines = books.and_then(|books| books.usage_left.get(&invoice.number));
+            (billing.creditable(common, invoice), lines.cloned().unwrap_or_default())
+        });
+        let fitting = UsageRest::take(lines, subject, gross.min(*left));
         *left = left.minus(fitting);
         if fitting == gross { amount } else { amount.share(fitting, gross) }
     }
@@ -128,7 +120,7 @@ impl Billing {
     }
 
     /// The part of a fee on this invoice that is not returned yet. A write-off, or a credit note that names no line,
-    /// has returned the same share of each. After other refunds, no more than the rest of the invoice is left.
+    /// has returned the same share of all that was left. No more than the rest of the invoice is refunded.
     pub(crate) fn refundable(&self, common: &Common, invoice: &Invoice, (text, fee): (&str, Money)) -> Money {
         let (total, cancelled) = (invoice.total.rounded(&invoice.currency), self.cancelled(common, invoice));
         if total <= Money(0) || cancelled <= Money(0) {
@@ -137,7 +129,13 @@ impl Billing {
         // The fee's part was `part` when `whole` was left of the invoice.
         let (subject, mut part, mut whole, mut rest) =
             (ReversedSubject::Fee(text.to_owned()), fee, total, total);
+        let mut refunds = Money(0);
         for note in common.credit_notes_of(&invoice.number) {
+            let further = note.earlier_refunds.rounded(&invoice.currency).minus(refunds);
+            if further > Money(0) {
+                (part, whole) = (part.share(rest, whole), rest.minus(further));
+                (rest, refunds) = (whole, refunds.plus(further));
+            }
             let before = rest;
             rest = rest.plus(note.total);
             if !note.reversed.is_empty() {
@@ -146,7 +144,7 @@ impl Billing {
             }
         }
         let (left, creditable) = (total.minus(cancelled).max(Money(0)), self.creditable(common, invoice));
-        let mut share = part.share(left, whole);
+        let (mut share, rest) = (part.share(left.minus(refunds).max(Money(0)), whole), rest.plus(refunds));
         if creditable < left {
             share = share.min(creditable.share(total.minus(added_tax(invoice)), total));
         }

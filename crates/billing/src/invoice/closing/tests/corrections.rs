@@ -87,3 +87,14 @@ fn a_refund_settles_its_invoice_together_with_its_tax() {
         assert_eq!((provider.balance(), provider.status(0)), ("0.00".to_owned(), PaymentStatus::Paid));
     }
 }
+
+#[test]
+fn a_call_is_refunded_only_as_far_as_a_share_has_left_its_line() {
+    let mut provider = with_router("gross");
+    let note = provider.remainder(0).credit(money("54.50"), "Half");
+    provider.issue(0, note);
+    provider.rerate("4.00");
+    let call = provider.ledger.entries(ACME).iter().find(|one| one.entry.is_cost_of_call()).unwrap();
+    let room = billing::RefundRoom::new(&provider.state).take(ACME, &Corrected::of(call), money("16"));
+    assert_eq!(room, money("6.00"));
+}
