@@ -1,5 +1,6 @@
 //! Phone numbers: DIDs, the inventory with its ranges and suppliers, country calling codes and number classes.
 
+pub mod barring;
 pub mod caller_id;
 pub(crate) mod calling_code;
 pub(crate) mod class;

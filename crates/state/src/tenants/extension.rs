@@ -110,6 +110,13 @@ pub struct Extension {
     #[n(17, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow: Option<Vec<NumberClass>>,
+    /// Call barring. Up to 200 rules, each `permit` or `deny` and a pattern as in an outbound rule. A PSTN number is
+    /// compared in E.164 form, and an internal one as it is. The first match decides, and without one the call is
+    /// permitted. `allow` applies too. If omitted, an existing extension keeps its rules; an empty list removes them.
+    /// Example: `["deny +447.","permit +44.","deny +."]`.
+    #[n(211, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub call_barring: Option<Vec<String>>,
     /// Speed dials. Maps keys of one or two digits to numbers. The user dials `*7` followed by the key.
     /// Example: `{"1":"102","20":"+442079460123"}`.
     #[n(18, since = 2)]
@@ -352,6 +359,7 @@ impl Resource for Extension {
                 reason!(Required, "requires a `pin`", was = "wants a `pin`"),
             ));
         }
+        self.call_barring.as_deref().map_or(Ok(()), crate::numbers::barring::check)?;
         self.check_mailbox()?;
         self.calendar.as_deref().map_or(Ok(()), Calendar::check)?;
         self.pbx.as_deref().map_or(Ok(()), Pbx::check)?;
@@ -368,6 +376,8 @@ impl Resource for Extension {
         self.dtmf_fallback =
             DtmfFallback::complete(self.dtmf_fallback, former.and_then(|one| one.dtmf_fallback));
         self.unlisted = self.unlisted.or_else(|| former?.unlisted).filter(|is_unlisted| *is_unlisted);
+        let barring = self.call_barring.take().or_else(|| former?.call_barring.clone());
+        self.call_barring = barring.filter(|rules| !rules.is_empty());
         let voicemail = self.voicemail.take().or_else(|| former?.voicemail.clone());
         self.voicemail = voicemail.filter(|settings| **settings != crate::config::MailboxSettings::default());
         complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));

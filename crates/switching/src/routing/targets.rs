@@ -190,6 +190,13 @@ impl Resolver<'_> {
     fn resolve_for(&self, from: &Party, number: &str, diversions: &[Diversion]) -> Destination {
         let (view, tenant) = (self.ctx.view, self.tenant);
         let number = feature_codes::expand(view, tenant, &from.number, number);
+        let is_dialled = self.request.is_dialled && *from == self.request.from;
+        if is_dialled && trunks::is_barred_in_house(view, tenant, &from.number, number) {
+            return Destination::failed(
+                Party { number: number.to_owned(), name: String::new() },
+                Cause::Forbidden,
+            );
+        }
         if let Some(extension) = view.extension(tenant, number) {
             return self.resolve_extension(from, extension, diversions);
         }

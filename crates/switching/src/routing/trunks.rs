@@ -25,6 +25,7 @@ use tandem_sip::method::Method;
 use tandem_state::bounds::truncate;
 use tandem_state::calls::legacy;
 use tandem_state::config::{CallOptions, Login, Network, Number, Proxy, Trunk};
+use tandem_state::numbers::barring;
 use tandem_state::numbers::service;
 use tandem_state::{CarrierRate, CarrierResponse, Cause, Charge, Flow, Party, State, TenantId, Transport};
 
@@ -142,6 +143,12 @@ pub(crate) fn route_for_caller(
     let service = || service::dialled(ctx.view, tenant, dialled).filter(|_| caller.is_dialled);
     match routing::dial_plan::external(ctx.view, tenant, dialled).or_else(service) {
         Some(external) => outbound::route_outbound(ctx, tenant, caller, &external),
+        None if caller.is_dialled && is_barred_in_house(ctx.view, tenant, &from.number, dialled) => {
+            Err(NoRoute {
+                to: Party { number: dialled.to_owned(), name: String::new() },
+                cause: Cause::Forbidden,
+            })
+        }
         None => {
             let Caller { is_private, diversions, own_calls, .. } = caller;
             let fallback = Fallback::of(ctx, tenant, caller);
@@ -150,6 +157,18 @@ pub(crate) fn route_for_caller(
             routing::route_direct(ctx.view, ctx.here, tenant, call, dialled)
         }
     }
+}
+
+/// Whether the caller's `call_barring` denies an internal number, also behind the intercom code.
+pub(super) fn is_barred_in_house(view: &State, tenant: TenantId, caller: &str, dialled: &str) -> bool {
+    if view.extension(tenant, caller).is_none_or(|own| own.call_barring.is_none()) {
+        return false;
+    }
+    let number = match feature_codes::parse(view, tenant, dialled) {
+        Some(feature_codes::FeatureCode::Intercom(number)) => number,
+        _ => dialled,
+    };
+    !number.starts_with('+') && barring::denial_for(view, tenant, caller, number).is_some()
 }
 
 /// One target whose addresses are tried in sequence.

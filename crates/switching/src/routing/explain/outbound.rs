@@ -3,6 +3,7 @@
 use tandem_state::billing::money::Money;
 use tandem_state::billing::origin::CallOrigin;
 use tandem_state::config::{Rate, Tenant, Trunk};
+use tandem_state::numbers::barring;
 use tandem_state::numbers::dial_plan::ExternalNumber;
 use tandem_state::{Party, TenantId, WHOLE_TENANT};
 
@@ -63,6 +64,9 @@ fn explain_rating(
             "jurisdiction",
             CallOrigin::of(&ctx.view.common, call.from, number).jurisdiction.to_string(),
         ));
+    }
+    if let Some(rule) = barring::denial_for(ctx.view, tenant, from, number) {
+        steps.push(("extension", format!("the `call_barring` of {from} has the rule `{rule}`")));
     }
     if !rating::may_call(ctx, tenant, from, call) {
         steps

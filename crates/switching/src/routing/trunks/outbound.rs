@@ -2,6 +2,7 @@
 
 use tandem_state::commerce::Standing;
 use tandem_state::config::Trunk;
+use tandem_state::numbers::barring;
 use tandem_state::numbers::dial_plan::ExternalNumber;
 use tandem_state::numbers::service::{self, ServiceCost};
 use tandem_state::{Call, CallDirection, Cause, Party, TenantId};
@@ -80,6 +81,7 @@ pub(super) fn route_outbound(
     let classed = rating::classed_number(ctx.view, tenant, external);
     let rated = RatedCall { from: own_number(caller), to: &classed };
     let is_barred = needs_pin
+        || barring::denial_for(ctx.view, tenant, payer, &to.number).is_some()
         || !rating::may_call(ctx, tenant, payer, rated)
         || (service == Some(ServiceCost::Premium) && !rating::allows_premium(ctx.view, tenant, payer));
     if is_barred && !is_free {

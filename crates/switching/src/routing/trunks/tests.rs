@@ -516,3 +516,31 @@ fn only_a_user_who_dials_a_service_number_reaches_it_and_an_extension_comes_firs
     assert_eq!(service_call(&state, "101", true), Err(Cause::NotRegistered));
     assert_eq!(service_call(&state, "118118", true), Err(Cause::UnknownNumber));
 }
+
+#[test]
+fn call_barring_holds_for_each_spelling_and_spares_emergency_calls() {
+    let mut state = state().at_version(6);
+    let rules = ["deny 102", "deny 999", "deny +447.", "permit +44.", "deny +."].map(str::to_owned);
+    let own = Extension {
+        call_barring: Some(rules.into()),
+        ..state.extension(TenantId(1), "101").unwrap().clone()
+    };
+    fixture::apply(&mut state, 2_500, Command::Configure { changes: vec![ConfigChange::put("acme", own)] });
+    let (node, from) = (Node::default(), Party { number: "101".into(), name: String::new() });
+    let refusal = |dialled, is_dialled| {
+        let caller = Caller { own: Some(&from), is_dialled, ..Caller::default() };
+        route_for_caller(&node.context(&state, 3_000), TenantId(1), caller, dialled).err().map(|no| no.cause)
+    };
+    for barred in ["07700900123", "00447700900123", "+4407700900123", "+33123456789", "+4930123"] {
+        assert_eq!(
+            [refusal(barred, true), refusal(barred, false)],
+            [Some(Cause::ClassNotAllowed); 2],
+            "{barred}"
+        );
+    }
+    assert_eq!([refusal("02071234567", true), refusal("999", true)], [None, None]);
+    assert_eq!(
+        [refusal("102", true), refusal("102", false)],
+        [Some(Cause::Forbidden), Some(Cause::NotRegistered)]
+    );
+}
