@@ -63,7 +63,7 @@ SUBROUTINES = Office(
         Call("ann", "913125550123", "+13125550123"),
         Call("ann", "93125550123", "+13125550123"),
         Call("cat", "913125550123", REFUSED),
-        Call("cat", "912125550123", "+12125550123", difference=(REFUSED, "[cat]", "only some domestic numbers")),
+        Call("cat", "912125550123", "+12125550123"),
         Call("ann", "901133123456789", ANSWERED, difference=(REFUSED, "_011.@outside", "Authenticate")),
         Call(CARRIER, "+12125550100", "ann bob"),
         Call(CARRIER, "+12125550101", "+13125550199 cat"),

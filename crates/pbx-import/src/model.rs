@@ -113,6 +113,8 @@ pub struct Extension {
     pub unlisted: bool,
     /// It cannot call PSTN numbers.
     pub no_pstn: bool,
+    /// The rules of `call_barring` for internal numbers.
+    pub internal_barring: Vec<String>,
     pub mobile: String,
     pub forward_always: Target,
     /// The next three lead to the extension's [`Mailbox`] if they are `None` and it has one.

@@ -90,6 +90,12 @@ impl Pattern {
         Some(Pattern { sets, is_open: self.is_open && other.is_open })
     }
 
+    /// The pattern of its numbers without their first keys, and behind others.
+    pub(crate) fn rewritten(&self, strip: usize, prepend: &str) -> Pattern {
+        let sets = prepend.chars().map(bit).chain(self.sets.iter().skip(strip).copied());
+        Pattern { sets: sets.collect(), is_open: self.is_open }
+    }
+
     /// Sorts patterns as Asterisk tries them: from the left, the narrower position first.
     pub(crate) fn rank(&self) -> Vec<(u32, u32)> {
         let end = (if self.is_open { 1_000 } else { 2_000 }, 0);

@@ -28,8 +28,9 @@ pub(super) fn short(hash: &str) -> String {
 }
 
 fn print(name: &str, value: Option<&Value>) -> String {
+    // An empty `allow` bars all PSTN calls, and none bars no call.
     value
-        .filter(|value| !is_blank(value))
+        .filter(|value| !is_blank(value) || (name.ends_with("/allow") && value.is_array()))
         .map_or(BLANK.to_owned(), |value| short(&hash(format!("{name}{value}"))))
 }
 
@@ -169,6 +170,14 @@ mod tests {
         };
         assert!(replaced("a", None).is_empty() && replaced("a", Some(&shown)).is_empty());
         assert_eq!(replaced("b", Some(&shown)), ["password_digest"]);
+    }
+
+    #[test]
+    fn a_phone_that_loses_its_routes_at_the_source_loses_them_here() {
+        let (prints, tandem) = (&mut Fingerprints::default(), &mut None);
+        load(prints, json!({"name": "Ann", "allow": null}), tandem);
+        load(prints, json!({"name": "Ann", "allow": []}), tandem);
+        assert_eq!(tandem.as_ref().unwrap()["allow"], json!([]));
     }
 
     #[test]

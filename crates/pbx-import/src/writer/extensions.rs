@@ -217,10 +217,12 @@ impl Writer<'_> {
             }
             let blocked = blocked.remove(number.as_str()).unwrap_or_default();
             let callers: Vec<String> = blocked.iter().map(|one| self.plan.caller(&one.caller)).collect();
+            let (allow, call_barring) = permissions.remove(number.as_str()).unwrap_or_default();
             let fields = json!({
                 "caller_id": caller_id,
                 "mobile": mobile,
-                "allow": permissions.remove(number.as_str()),
+                "allow": allow,
+                "call_barring": call_barring,
                 "forward": self.forward(extension, with_voicemail.contains(number) && !extension.has_all_forwards),
                 "speed_dials": speed_dials,
                 "refuses": callers.iter().collect::<BTreeSet<&String>>(),

@@ -1,201 +1,194 @@
-//! Gives each extension only the number classes that its outbound routes reached.
+//! Gives each extension only the numbers that its outbound routes reached.
 //!
-//! A source allows what its patterns match. Tandem allows whole classes, whatever its rules match. So each class is
-//! probed with numbers from all over it, and with one of each pattern.
+//! A route matches dialled digits, and `call_barring` matches E.164 numbers. So each pattern is rewritten as its route
+//! rewrites a number, and then read as a carrier reads one.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use tandem_state::NumberClass;
+use tandem_state::config::DialRules;
+use tandem_state::numbers::barring;
 
 use super::Writer;
-use super::numbers::{Plan, sent};
 use crate::model::{DialRule, Extension};
 use crate::pattern::Pattern;
-use crate::table::LOST;
 
-/// The beginnings of numbers from each zone of the world, and of a satellite network.
-const ABROAD: [&str; 11] =
-    ["+1212", "+2711", "+331", "+3491", "+4420", "+4930", "+5511", "+612", "+7495", "+813", "+8816"];
-/// The lengths that a probe can have, with its `+`. The first stands for it in the report.
-const LENGTHS: [usize; 7] = [13, 12, 11, 14, 10, 15, 9];
+/// Matches each PSTN number.
+const PUBLIC: &str = "+ZXXXXXX!";
 
-struct Rule<'a> {
-    own: &'a DialRule,
+/// A way to write a PSTN number for a carrier.
+struct Spelling {
     pattern: Pattern,
-    /// Digits that it strips.
-    stripped: String,
+    /// These make E.164 of it.
+    strip: usize,
+    prepend: String,
 }
 
-impl Rule<'_> {
-    fn new(own: &DialRule) -> Rule<'_> {
-        let pattern = Pattern::new(&own.pattern);
-        Rule { own, stripped: pattern.sample().chars().take(own.strip).collect(), pattern }
+impl Spelling {
+    /// The national ones come first, so that a route for all countries does not open a barred domestic number.
+    fn all(DialRules { country, international, national, .. }: &DialRules) -> Vec<Spelling> {
+        let one = |prefix: &str, rest: &str, code: &str| Spelling {
+            pattern: Pattern::new(&format!("{prefix}{rest}")),
+            strip: prefix.len(),
+            prepend: format!("+{code}"),
+        };
+        let mut all = match (country.as_str(), national.as_str()) {
+            ("1", _) => vec![one("1", "NXXXXXXXXX", "1"), one("", "NXXXXXXXXX", "1")],
+            (_, "") => vec![one("", "XXXXXXXX!", country)],
+            _ => vec![one(national, "Z!", country)],
+        };
+        all.extend((country != "1").then(|| one(country, "XXXXXXXX!", country)));
+        all.extend([one(international, "Z!", ""), one("+", "Z!", "")]);
+        all
+    }
+
+    fn read(&self, sent: &Pattern) -> Option<Pattern> {
+        let public = sent.and(&self.pattern)?.rewritten(self.strip, &self.prepend);
+        public.and(&Pattern::new(PUBLIC)).map(|_| public)
     }
 }
 
-/// Numbers that differ only in their length. A pattern reaches the probe if it reaches any.
-struct Probe {
-    numbers: Vec<String>,
-    class: NumberClass,
+/// The digits that a route sends for some of its numbers. They begin with a calling code if it has only stripped the
+/// international prefix.
+fn sent(rule: &DialRule, dialled: &Pattern, plan: &DialRules) -> Pattern {
+    let stripped: String = dialled.sample().chars().take(rule.strip).collect();
+    let is_bare =
+        rule.prepend.is_empty() && (stripped.ends_with(&plan.international) || stripped.ends_with('+'));
+    dialled.rewritten(rule.strip, if is_bare { "+" } else { &rule.prepend })
 }
 
-/// The number classes of some extensions.
-#[derive(Default)]
-struct Permission {
-    /// `null` for all classes.
-    allow: Value,
-    /// The classes that are barred although a part of them was not.
-    narrowed: Vec<&'static str>,
-    /// A domestic number that only Tandem lets them call.
-    gained: Option<String>,
-}
-
-fn lengths(start: &str) -> impl Iterator<Item = String> {
-    LENGTHS.into_iter().map(move |length| format!("{start:5<length$}"))
-}
-
-impl Plan<'_> {
-    fn probes(&self, rules: &[Rule<'_>], country: &str) -> Vec<Probe> {
-        let starts = (10..100).map(|digits| format!("+{country}{digits}0")).chain(ABROAD.map(str::to_owned));
-        let is_possible = |number: &String| match number.strip_prefix("+1") {
-            Some(national) => national.len() == 10 && !national.starts_with(['0', '1']),
-            None => true,
-        };
-        let mut all: BTreeSet<Vec<String>> =
-            starts.map(|start| lengths(&start).filter(is_possible).collect()).collect();
-        for pattern in rules.iter().map(|rule| &rule.pattern).collect::<BTreeSet<&Pattern>>() {
-            let sample = pattern.sample();
-            let dialled = if pattern.is_open { lengths(&sample).collect() } else { vec![sample] };
-            let number = |dialled: &String| {
-                let rule = rules.iter().find(|rule| !rule.own.bars && rule.pattern.matches(dialled))?;
-                self.public(&sent(rule.own, dialled)?)
-            };
-            all.insert(dialled.iter().filter_map(number).filter(is_possible).collect());
+/// The `call_barring` for these routes, of which the first match decides. `None` if they reach no PSTN number.
+fn public_rules(routes: &[&DialRule], plan: &DialRules) -> Option<Vec<String>> {
+    let (mut bars, mut all) = (Vec::<Pattern>::new(), Vec::new());
+    for route in routes {
+        let pattern = Pattern::new(&route.pattern);
+        if route.bars {
+            bars.push(pattern);
+            continue;
         }
-        let probe = |numbers: Vec<String>| {
-            Some(Probe { class: NumberClass::of(numbers.first()?, None, country), numbers })
-        };
-        all.into_iter().filter_map(probe).collect()
+        all.extend(bars.iter().filter_map(|bar| Some((true, sent(route, &bar.and(&pattern)?, plan)))));
+        all.push((false, sent(route, &pattern, plan)));
     }
-
-    /// Whether some digits made the rules call this E.164 number. With `obeys_bars`, the first match decides.
-    fn reaches(&self, rules: &[&Rule<'_>], number: &str, obeys_bars: bool) -> bool {
-        let Some(plan) = &self.rules else { return false };
-        let digits = number.trim_start_matches('+');
-        let national = digits.strip_prefix(&plan.country);
-        let mut forms = vec![number.to_owned(), digits.to_owned(), format!("{}{digits}", plan.international)];
-        forms
-            .extend(national.into_iter().flat_map(|own| [format!("{}{own}", plan.national), own.to_owned()]));
-        let calls = |Rule { own, pattern, stripped }: &Rule<'_>, form: &String| {
-            let rest = form.strip_prefix(&own.prepend)?;
-            let length = stripped.len() + rest.len();
-            let fits = length == pattern.sets.len() || pattern.is_open;
-            let dialled = fits
-                .then(|| [stripped.as_str(), rest].concat())
-                .filter(|dialled| pattern.matches(dialled))?;
-            // A carrier reads digits without a prefix as a foreign number only if its routes strip that prefix.
-            let has_prefix =
-                stripped.ends_with(&plan.international) || stripped.ends_with('+') || rest.is_empty();
-            let first =
-                rules.iter().find(|one| (obeys_bars || !one.own.bars) && one.pattern.matches(&dialled))?.own;
-            let is_open = !first.bars && (form != digits || national.is_some() || has_prefix);
-            Some(is_open && self.public(&sent(first, &dialled)?)? == number)
-        };
-        let mut open = rules.iter().filter(|rule| !rule.own.bars);
-        open.any(|rule| forms.iter().any(|form| calls(rule, form) == Some(true)))
+    let mut rules = Vec::<(bool, Pattern)>::new();
+    for spelling in Spelling::all(plan) {
+        for (denies, sent) in &all {
+            let new = spelling.read(sent).filter(|new| !rules.iter().any(|(_, known)| known.covers(new)));
+            rules.extend(new.map(|new| (*denies, new)));
+        }
     }
-
-    fn reached(&self, rules: &[&Rule<'_>], probes: &[Probe], obeys_bars: bool) -> Vec<bool> {
-        let reached = |probe: &Probe| probe.numbers.iter().any(|one| self.reaches(rules, one, obeys_bars));
-        probes.iter().map(reached).collect()
+    rules.truncate(rules.iter().rposition(|(denies, _)| !denies)? + 1);
+    match rules.iter().position(|(denies, pattern)| !denies && pattern.covers(&Pattern::new(PUBLIC))) {
+        Some(open) => {
+            rules.truncate(rules.iter().take(open).rposition(|(denies, _)| *denies).map_or(0, |at| at + 1))
+        }
+        None => rules.push((true, Pattern::new("+."))),
     }
-}
-
-/// `own` says which probes these extensions reached, and `widest` which of them any route did.
-fn permission(probes: &[Probe], own: &[bool], widest: &[bool]) -> Permission {
-    let of = |class| probes.iter().zip(own).zip(widest).filter(move |((probe, _), _)| probe.class == class);
-    let [(some_domestic, all_domestic), (some_abroad, all_abroad)] =
-        [NumberClass::Domestic, NumberClass::International]
-            .map(|class| (of(class).any(|((_, own), _)| *own), of(class).all(|((_, own), _)| *own)));
-    // To bar the class for a gap that all phones share would leave the office without its calls.
-    let domestic = some_domestic && of(NumberClass::Domestic).all(|((_, own), widest)| own == widest);
-    let abroad = some_abroad && all_abroad;
-    let classes = [("domestic", domestic), ("mobile", domestic), ("international", abroad)];
-    let classes: Vec<&str> = classes.into_iter().filter(|(_, is_in)| *is_in).map(|(name, _)| name).collect();
-    let narrowed = [("domestic", some_domestic && !domestic), ("international", some_abroad && !abroad)];
-    let gap = of(NumberClass::Domestic).find(|((_, own), _)| !**own).filter(|_| domestic && !all_domestic);
-    Permission {
-        allow: if own.iter().all(|is_reached| *is_reached) { Value::Null } else { json!(classes) },
-        narrowed: narrowed.into_iter().filter(|(_, is_in)| *is_in).map(|(name, _)| name).collect(),
-        gained: gap.and_then(|((probe, _), _)| probe.numbers.first().cloned()),
-    }
+    let text = |(denies, pattern): &(bool, Pattern)| {
+        format!("{} {}", if *denies { "deny" } else { "permit" }, pattern.text())
+    };
+    Some(rules.iter().map(text).collect())
 }
 
 impl<'a> Writer<'a> {
-    /// The `allow` of each extension. A source without outbound routes says nothing about it.
-    pub(super) fn permissions(&mut self) -> BTreeMap<&'a str, Value> {
+    /// The `allow` and the `call_barring` of each extension.
+    pub(super) fn permissions(&mut self) -> BTreeMap<&'a str, (Value, Value)> {
         let pbx = self.pbx;
-        let rules: Vec<Rule<'_>> = pbx.dial_rules.iter().map(Rule::new).collect();
         let mut groups: BTreeMap<Vec<bool>, Vec<&Extension>> = BTreeMap::new();
-        let mut all = BTreeMap::new();
         for extension in &pbx.extensions {
-            if extension.no_pstn {
-                all.insert(extension.number.as_str(), json!([]));
-            } else if !rules.is_empty() {
-                let applies =
-                    |rule: &DialRule| rule.only.as_ref().is_none_or(|only| only.contains(&extension.number));
-                groups.entry(pbx.dial_rules.iter().map(applies).collect()).or_default().push(extension);
-            }
+            let applies =
+                |rule: &DialRule| rule.only.as_ref().is_none_or(|only| only.contains(&extension.number));
+            groups.entry(pbx.dial_rules.iter().map(applies).collect()).or_default().push(extension);
         }
-        if self.plan.rules.is_none() {
-            // Without a country no number has a class, so only those who could use every route keep their calls.
-            let limited = groups.iter().filter(|(applies, _)| {
-                pbx.dial_rules.iter().zip(applies.iter()).any(|(rule, applies)| rule.bars == *applies)
-            });
-            for extension in limited.flat_map(|(_, extensions)| extensions) {
-                self.note(
-                    extension.item,
-                    "Its routes are restricted, so without --country it calls no PSTN number.",
-                );
-                all.insert(extension.number.as_str(), json!([]));
-            }
-            return all;
-        }
-        let probes = if groups.is_empty() { Vec::new() } else { self.plan.probes(&rules, &pbx.country) };
-        let own = |applies: &Vec<bool>| {
-            let own = rules.iter().zip(applies).filter(|(_, applies)| **applies).map(|(rule, _)| rule);
-            self.plan.reached(&own.collect::<Vec<_>>(), &probes, true)
-        };
-        let reached: Vec<Vec<bool>> = groups.keys().map(own).collect();
-        // A route that nobody may use, such as one with a PIN, is a restriction on purpose too.
-        let unused = rules.iter().filter(|rule| rule.own.only.as_ref().is_some_and(|only| only.is_empty()));
-        let mut widest = self.plan.reached(&unused.collect::<Vec<_>>(), &probes, false);
-        reached.iter().for_each(|own| widest.iter_mut().zip(own).for_each(|(any, own)| *any |= own));
-        let mut barred = 0;
-        for (extensions, own) in groups.values().zip(&reached) {
-            let Permission { allow, narrowed, gained } = permission(&probes, own, &widest);
-            if let Some(number) = gained {
-                let how = format!(
-                    "{LOST}: phones can call the domestic numbers that no route took, such as {number}."
-                );
-                self.note(pbx.item, how);
-            }
-            barred += if narrowed.is_empty() && allow != json!([]) { 0 } else { extensions.len() };
+        let (mut all, mut barred) = (BTreeMap::new(), 0);
+        for (applies, extensions) in groups {
+            let public = self.public_rules(&applies);
             for extension in extensions {
-                for class in &narrowed {
-                    let how =
-                        format!("It could call only some {class} numbers, so its `allow` bars them all.");
-                    self.note(extension.item, how);
+                let own = public.clone().map(|public| [extension.internal_barring.clone(), public].concat());
+                let own = own.and_then(|rules| match barring::check(&rules) {
+                    Ok(()) => Ok(rules),
+                    Err(_) => Err("Its routes do not fit into `call_barring`, so it calls no PSTN number."),
+                });
+                if let Some(why) = own.as_ref().err().filter(|_| !extension.no_pstn) {
+                    barred += 1;
+                    if !why.is_empty() {
+                        self.note(extension.item, *why);
+                    }
                 }
-                all.insert(extension.number.as_str(), allow.clone());
+                let (allow, rules) = match own {
+                    Ok(rules) if !extension.no_pstn => (Value::Null, rules),
+                    _ => (json!([]), extension.internal_barring.clone()),
+                };
+                all.insert(
+                    extension.number.as_str(),
+                    (allow, json!(Some(rules).filter(|all| !all.is_empty()))),
+                );
             }
         }
         if barred > 0 {
-            self.warn(&format!(
-                "extensions whose `allow` bars all PSTN calls, or more than before: {barred}"
-            ));
+            self.warn(&format!("extensions whose `allow` bars all PSTN calls: {barred}"));
+        }
+        if pbx.dial_rules.is_empty() && pbx.extensions.iter().any(|one| !one.no_pstn) {
+            self.warn(
+                "the files have no outbound route, so only the tenant's number classes limit PSTN calls",
+            );
         }
         all
+    }
+
+    /// The rules for the routes that apply. An error bars all PSTN calls, and has a note if the source allowed some.
+    fn public_rules(&self, applies: &[bool]) -> Result<Vec<String>, &'static str> {
+        let mut routes = self.pbx.dial_rules.iter().zip(applies);
+        match &self.plan.rules {
+            Some(plan) if !applies.is_empty() => {
+                let own = Vec::from_iter(routes.filter(|(_, applies)| **applies).map(|(route, _)| route));
+                public_rules(&own, plan).ok_or("")
+            }
+            _ if routes.any(|(route, applies)| route.bars == *applies) => {
+                Err("Its routes are restricted, so without --country it calls no PSTN number.")
+            }
+            _ => Ok(Vec::new()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::Pbx;
+    use crate::writer::numbers::Plan;
+
+    /// A route is `!BARRED`, or `STRIPPED|REST>PREPENDED` with optional parts.
+    fn rules(country: &str, routes: &str) -> Option<String> {
+        let route = |text: &str| {
+            let (text, prepend) = text.split_once('>').unwrap_or((text, ""));
+            DialRule {
+                pattern: text.trim_start_matches('!').replace('|', ""),
+                strip: text.find('|').unwrap_or(0),
+                prepend: prepend.into(),
+                bars: text.starts_with('!'),
+                ..DialRule::default()
+            }
+        };
+        let (routes, pbx) =
+            (Vec::from_iter(routes.split(' ').map(route)), Pbx { country: country.into(), ..Pbx::default() });
+        Some(public_rules(&Vec::from_iter(&routes), &Plan::of(&pbx).rules.unwrap())?.join(", "))
+    }
+
+    #[test]
+    fn routes_become_patterns_of_e164_numbers() {
+        for (country, routes, expected) in [
+            ("44", "9|0X.", Some("")),
+            ("44", "999 1XX", None),
+            ("44", "!0X. 0Z.", None),
+            ("44", "0[12]X.", Some("permit +44[12]X., deny +.")),
+            ("44", "00X. !09X. 0Z.", Some("deny +449X.")),
+            ("44", "0845. !08. 0Z.", Some("permit +44845., deny +448., permit +44Z., deny +.")),
+            ("44", "!900. 9|.", Some("permit +44Z!, permit +44XXXXXXXX!, deny +.")),
+            ("44", "00|33. [78]XXXXXXX>020", Some("permit +4420[78]XXXXXXX, permit +33., deny +.")),
+            ("1", "!1900. 1NXXNXXXXXX NXXNXXXXXX", Some("deny +1900NXXXXXX, permit +1NXXNXXXXXX, deny +.")),
+            ("45", "NXXXXXXX", Some("permit +45NXXXXXXX, deny +.")),
+        ] {
+            assert_eq!(rules(country, routes).as_deref(), expected, "{routes}");
+        }
     }
 }

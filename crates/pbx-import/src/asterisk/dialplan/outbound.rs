@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use tandem_state::numbers::barring::RULES_MAX;
+
 use super::call::{Dial, Node};
 use super::entries::Entry;
 use super::numbering::DIGITS_MAX;
@@ -12,6 +14,39 @@ use crate::asterisk::conf::is_digits;
 use crate::model::DialRule;
 
 impl Translation<'_> {
+    /// Bars those of `all` internal numbers that a context's entries lack.
+    pub(super) fn bar_internal_numbers(
+        &mut self,
+        entries: &[Entry],
+        all: &BTreeSet<String>,
+        users: &BTreeSet<String>,
+    ) {
+        let known: BTreeSet<&String> =
+            entries.iter().filter(|one| one.node != Node::End).map(|one| &one.number).collect();
+        let (open, lacking): (Vec<&String>, Vec<&String>) =
+            all.iter().partition(|number| known.contains(number));
+        // The other half is for PSTN numbers.
+        let most = RULES_MAX / 2;
+        let rules: Vec<String> = if lacking.len() <= most {
+            lacking.iter().map(|number| format!("deny {number}")).collect()
+        } else {
+            open.iter()
+                .take(most)
+                .map(|number| format!("permit {number}"))
+                .chain(["deny X!".to_owned()])
+                .collect()
+        };
+        for extension in self.pbx.extensions.iter_mut().filter(|one| users.contains(&one.number)) {
+            extension.internal_barring.clone_from(&rules);
+            if lacking.len().min(open.len()) > most {
+                let how = format!(
+                    "Its `call_barring` permits only {most} of its internal numbers. Use patterns there."
+                );
+                self.report.approximate(extension.item, how);
+            }
+        }
+    }
+
     /// An entry that does not go to a trunk bars its numbers, because it hides the later ones.
     pub(super) fn add_rules(&mut self, entries: &[Entry], users: BTreeSet<String>) {
         let (users, mut caller_ids) = (Rc::new(users), BTreeSet::new());
@@ -37,7 +72,7 @@ impl Translation<'_> {
                 _ if !entry.pattern.is_open && entry.pattern.sets.len() <= DIGITS_MAX => continue,
                 _ if entry.node == Node::End => self.explain(
                     entry.item,
-                    "An extension's `allow` bars whole classes, so check whether these numbers are still barred.",
+                    "It only ends the call. The extensions' `call_barring` keeps its PSTN numbers barred.",
                 ),
                 _ => {}
             }

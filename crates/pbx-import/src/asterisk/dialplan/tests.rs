@@ -126,24 +126,32 @@ fn outbound_patterns_become_rules_in_the_order_in_which_asterisk_tries_them() {
 #[test]
 fn a_phone_gets_no_calls_that_its_context_lacks() {
     let all = office(
-        &["201", "202 context=national", "203 context=landlines", "204 context=lobby", "205 context=pin", "206"],
+        &[
+            "201",
+            "202 context=national",
+            "203 context=landlines",
+            "204 context=lobby",
+            "205 context=pin",
+            "206",
+        ],
         "[lobby]\nexten => _2XX,1,Dial(SIP/${EXTEN})
         [landlines]\ninclude => national\nexten => _07X.,1,Congestion()
         [national]\ninclude => lobby\nexten => _0Z.,1,Dial(SIP/telco/${EXTEN})
         [pin]\ninclude => lobby\nexten => _0X.,1,Authenticate(86420)\nsame => n,Dial(SIP/telco/${EXTEN})
-        [staff]\ninclude => national\nexten => _00X.,1,Dial(SIP/telco/${EXTEN})\nexten => _00X./206,1,Hangup()",
+        [staff]\ninclude => national\nexten => _00X.,1,Dial(SIP/telco/${EXTEN})\nexten => _00X./206,1,Hangup()
+        exten => 500,1,Dial(SIP/201&SIP/202)",
     );
     let allow = |number| all.resource("extensions", number)["allow"].clone();
-    let national = json!(["domestic", "mobile"]);
-    let expected = [Value::Null, national.clone(), json!([]), json!([]), json!([]), national];
-    assert_eq!(["201", "202", "203", "204", "205", "206"].map(allow), expected);
+    assert_eq!(["201", "202", "204", "205"].map(allow), [Value::Null, Value::Null, json!([]), json!([])]);
+    let barring = |number| all.resource("extensions", number)["call_barring"].clone();
+    assert_eq!(barring("201"), Value::Null);
+    assert_eq!(barring("202"), json!(["deny 500", "permit +44Z.", "deny +."]));
+    assert_eq!(barring("203"), json!(["deny 500", "deny +447X.", "permit +44Z.", "deny +."]));
+    assert_eq!(barring("204"), json!(["deny 500"]));
+    assert_eq!(barring("206"), json!(["permit +44Z.", "deny +."]));
     assert_report(
         &all,
-        &[
-            ("[203]", Approximated, "only some domestic"),
-            ("_0X.@pin", NotTaken, "Authenticate"),
-            ("_07X.@landlines", NotTaken, "still barred"),
-        ],
+        &[("_0X.@pin", NotTaken, "Authenticate"), ("_07X.@landlines", NotTaken, "call_barring")],
     );
     assert!(!serde_json::to_string(&all.manifest.objects).unwrap().contains("86420"));
 }

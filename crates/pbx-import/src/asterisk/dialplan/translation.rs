@@ -15,7 +15,6 @@ use crate::asterisk::queues;
 use crate::asterisk::sounds::Sounds;
 use crate::model::{Action, Did, FeatureCode, Group, Member, Pbx, Target};
 use crate::report::{Item, Report};
-use crate::table::LOST;
 
 /// The files beside the dialplan that its steps refer to.
 pub(crate) struct Sources<'a> {
@@ -400,25 +399,18 @@ impl Translation<'_> {
         // An extension whose phones differ gets the context that can dial least, which is the last.
         let mut group_of = BTreeMap::new();
         for (nth, group) in users.iter().enumerate() {
-            let has_exten: BTreeSet<&String> =
-                group.entries.iter().filter(|one| one.node != Node::End).map(|one| &one.number).collect();
-            let lacking: Vec<&String> = all.iter().filter(|number| !has_exten.contains(number)).collect();
             for (name, item) in &group.phones {
                 let Some(number) = self.numbers.get(name) else { continue };
                 if group_of.insert(number.clone(), nth).is_some_and(|other| other != nth) {
                     self.report.approximate(*item, "Its context limits the extension's other phones too.");
                 }
-                if let Some(one) = lacking.iter().find(|one| **one != number) {
-                    let how = format!(
-                        "{LOST}: it can dial the internal numbers that its context lacks, such as {one}."
-                    );
-                    self.report.approximate(*item, how);
-                }
             }
         }
         for (nth, group) in users.iter().enumerate() {
             let own = group_of.iter().filter(|(_, own)| **own == nth).map(|(number, _)| number.clone());
-            self.add_rules(&group.entries, own.collect());
+            let own: BTreeSet<String> = own.collect();
+            self.bar_internal_numbers(&group.entries, &all, &own);
+            self.add_rules(&group.entries, own);
         }
         if self.pbx.dial_rules.iter().all(|rule| rule.bars) {
             self.pbx.extensions.iter_mut().for_each(|extension| extension.no_pstn = true);
