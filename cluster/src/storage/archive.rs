@@ -10,6 +10,7 @@
 
 mod catalog;
 mod cdr_scan;
+mod changes;
 mod chat;
 pub(crate) mod cleanup;
 mod edits;
@@ -45,6 +46,7 @@ use tandem_state::{CallId, Cdr, ClusterTime, Event, EventId, LedgerEntry, Tenant
 pub use crate::storage::segment::Objects;
 use crate::storage::segment::SegmentError;
 pub use catalog::plain_number;
+pub use changes::{ChangeQuery, ConfigAction};
 pub use cleanup::expiry::EXPIRY_RECORDS_MAX;
 pub use history::{Candidates, HistoryQuery, HistoryReader};
 pub use moving::FileMove;

@@ -88,11 +88,7 @@ pub(crate) async fn configure_if(
     printable::check_changes(&session.view, &changes).await?;
     check_emergency_references(session, &changes)?;
     let command = match expected {
-        Some(expected) => Command::ConfigureIf(Box::new(ConditionalChanges {
-            expected,
-            changes: changes.clone(),
-            all_puts: None,
-        })),
+        Some(expected) => Command::ConfigureIf(Box::new(ConditionalChanges::new(expected, changes.clone()))),
         None => Command::Configure { changes: changes.clone() },
     };
     let done = execute(api, session, key, command).await;

@@ -35,6 +35,8 @@ pub(crate) enum Publication {
     Cdr(Box<Cdr>),
     Event(Option<TenantId>, EventKind),
     Audit(String),
+    /// Becomes a part of the next audit record. Of several before one record, the first does.
+    Change(Box<crate::config::history::RecordedChange>),
     LedgerEntry(Box<LedgerEntry>),
     Chat(Box<crate::messaging::chat::ChatRecord>),
 }
@@ -225,6 +227,7 @@ fn apply_proposal(state: &mut State, proposal: &Proposal, applied: &mut Applied)
     } else {
         state.dispatch_idempotent(&mut step, proposal)
     };
+    crate::config::history::attribute(&mut step, &proposal.command);
     crate::emergency::calls::record_failures(state, &mut step);
     // The CDRs that a returning tenant's import brings are booked already.
     if !matches!(proposal.command, Command::Import(_)) {

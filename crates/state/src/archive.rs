@@ -146,6 +146,9 @@ pub struct AuditRecord {
     /// The action as text without secrets, such as `put extension acme/101`.
     #[n(3)]
     pub action: String,
+    /// For a change of the configuration.
+    #[n(4, since = 6)]
+    pub change: Option<Box<crate::config::history::RecordedChange>>,
 }
 
 impl StreamHead {

@@ -8,6 +8,7 @@ pub(crate) mod credentials;
 pub mod diff;
 mod erased;
 mod examples;
+pub mod history;
 mod holdings;
 mod index;
 pub mod legacy;

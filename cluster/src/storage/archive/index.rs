@@ -181,6 +181,18 @@ impl Index {
         self.newest(Stream::Chat, keys::sms(tenant, 0)..keys::sms(tenant, before), limit)
     }
 
+    /// Sequence numbers of the changes below `before`, newest first: of all, of an owner, or of one of its resources.
+    pub(super) fn changes(
+        &self,
+        owner: Option<TenantId>,
+        resource: Option<u64>,
+        before: u64,
+        limit: usize,
+    ) -> Result<Vec<u64>, ArchiveError> {
+        let key = |seq| keys::change(owner, resource, seq);
+        self.newest(Stream::Audit, key(self.first(Stream::Audit))..key(before), limit)
+    }
+
     /// The events after an id, oldest first.
     pub(super) fn events_after(
         &self,

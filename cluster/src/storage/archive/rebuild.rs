@@ -153,6 +153,7 @@ mod tests {
             at: ClusterTime(seq),
             principal: Principal::Node(NodeId(1)),
             action: format!("action {seq}"),
+            change: None,
         });
         ArchiveRecord { stream: Stream::Audit, seq, position: seq + 1, payload }
     }

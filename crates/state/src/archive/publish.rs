@@ -16,13 +16,24 @@ impl State {
         effects: Vec<Publication>,
         applied: &mut Applied,
     ) {
+        let (mut change, first) = (None, self.archive.count(Stream::Audit));
         for effect in effects {
             let (stream, payload) = match effect {
                 Publication::Cdr(cdr) => (Stream::Cdrs, ArchivePayload::Cdr(cdr)),
                 Publication::LedgerEntry(entry) => (Stream::Ledger, ArchivePayload::Entry(entry)),
                 Publication::Chat(record) => (Stream::Chat, ArchivePayload::Chat(record)),
+                Publication::Change(mut next) => {
+                    next.action = first;
+                    change.get_or_insert(next);
+                    continue;
+                }
                 Publication::Audit(action) => {
-                    let record = AuditRecord { at: self.time, principal: principal.clone(), action };
+                    let record = AuditRecord {
+                        at: self.time,
+                        principal: principal.clone(),
+                        action,
+                        change: change.take(),
+                    };
                     (Stream::Audit, ArchivePayload::Audit(record))
                 }
                 Publication::Event(tenant, mut kind) => {

@@ -2,6 +2,7 @@
 
 use tandem_callflow::reason;
 
+use super::history::Watched;
 use super::holdings::{follow_change, follow_resource, release_holdings};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{CHANGES_MAX, excerpt, invalid};
@@ -97,10 +98,12 @@ impl State {
         for change in changes {
             let (before, is_audited) =
                 (self.before_change(change), !is_result_of_traffic(&self.common, step, change));
+            let watched = Watched::of(&self.common, change);
             let Some((tenant, verb, name)) = change_one(self, step, change)? else { continue };
             follow_change(self, step, tenant, before, &mut billed);
             if !is_runtime_data(&self.common, step, change) {
                 if is_audited {
+                    step.effects.extend(watched.and_then(|one| one.finish(&self.common, step.principal)));
                     step.effects.push(Publication::Audit(format!("{verb} {name}")));
                 }
                 touched.push(tenant);

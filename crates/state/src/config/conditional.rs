@@ -21,17 +21,32 @@ pub struct ConditionalChanges {
     /// would make a large import exceed the size of a command.
     #[n(3)]
     pub all_puts: Option<[u8; 32]>,
+    /// The extension whose phone asks for the changes, or empty.
+    #[n(4, since = 6)]
+    pub phone: String,
+    /// For an undo: the entries of the trash that return, each after the given number of changes.
+    #[n(5, since = 6)]
+    pub restores: Vec<(u32, u64)>,
 }
 
 impl ConditionalChanges {
+    pub fn new(expected: StoredVersion, changes: Vec<ConfigChange>) -> ConditionalChanges {
+        ConditionalChanges { expected, changes, all_puts: None, phone: String::new(), restores: Vec::new() }
+    }
+
+    /// Also requires that each resource that the changes put is still as `state` has it.
+    #[must_use]
+    pub fn with_all_puts(self, state: &State) -> ConditionalChanges {
+        ConditionalChanges { all_puts: Some(digest_of_puts(state, &self.changes)), ..self }
+    }
+
     /// The command that makes the changes only if each resource that they put is still as `state` has it.
     pub fn on_all_puts(state: &State, changes: Vec<ConfigChange>) -> Command {
         let Some(expected) = changes.iter().find_map(|change| StoredVersion::replaced_by(state, change))
         else {
             return Command::Configure { changes };
         };
-        let all_puts = Some(digest_of_puts(state, &changes));
-        Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts }))
+        Command::ConfigureIf(Box::new(ConditionalChanges::new(expected, changes).with_all_puts(state)))
     }
 }
 
@@ -88,7 +103,29 @@ pub(crate) fn configure_if(
     if !wanted.expected.is_current(state) || wanted.all_puts.is_some_and(has_changed) {
         return Err(Refusal::ResourceChanged);
     }
-    state.configure(step, &wanted.changes)
+    if wanted.restores.is_empty() {
+        return state.configure(step, &wanted.changes);
+    }
+    let before = state.clone();
+    configure_with_restores(state, step, wanted).inspect_err(|_| {
+        *state = before;
+        step.effects.clear();
+    })
+}
+
+fn configure_with_restores(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    wanted: &ConditionalChanges,
+) -> Outcome {
+    let mut done = 0;
+    for &(after, entry) in &wanted.restores {
+        let earlier = wanted.changes.get(done..usize::try_from(after).unwrap_or(0)).unwrap_or_default();
+        done += earlier.len();
+        state.configure(step, earlier)?;
+        state.dispatch(step, &crate::trash::TrashAction::Restore(entry).into())?;
+    }
+    state.configure(step, wanted.changes.get(done..).unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -109,7 +146,7 @@ mod tests {
     fn rename(seen: &State, number: &str, name: &str) -> Command {
         let expected = StoredVersion::of(seen, Kind::Extension, "acme", number);
         let changes = vec![ConfigChange::put("acme", Extension { name: name.into(), ..extension(number) })];
-        Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))
+        Command::ConfigureIf(Box::new(ConditionalChanges::new(expected, changes)))
     }
 
     #[test]

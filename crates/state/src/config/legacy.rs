@@ -20,4 +20,6 @@ pub(super) fn is_always_removed(table: u64) -> bool {
 crate::before_version! { 6:
     /// A node's recordings, messages, e-mails, instant messages, cached speech and busy times are audited.
     pub(super) fn audits_traffic;
+    /// An audit record does not keep what has changed.
+    pub(super) fn predates_history;
 }

@@ -117,7 +117,7 @@ impl NightMode {
         let tenant = state.tenant_name(tenant);
         let expected = StoredVersion::of(state, Kind::NightMode, &tenant, &self.name);
         let changes = vec![ConfigChange::put(tenant, self)];
-        Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))
+        Command::ConfigureIf(Box::new(ConditionalChanges::new(expected, changes)))
     }
 }
 

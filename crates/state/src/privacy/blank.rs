@@ -215,6 +215,7 @@ impl Blanker<'_> {
     }
 
     fn audit(&mut self, audit: &mut AuditRecord) {
+        self.has_changed |= audit.change.as_mut().is_some_and(|change| change.blank(self.person));
         if let Principal::Token(email) = &mut audit.principal
             && self.person.emails.contains(email)
         {

@@ -174,7 +174,7 @@ pub(super) fn remove_holdings(
         return Err(refusal);
     }
     // The erasure has one audit record, which names nothing that it removed.
-    step.effects.retain(|effect| !matches!(effect, Publication::Audit(_)));
+    step.effects.retain(|effect| !matches!(effect, Publication::Audit(_) | Publication::Change(_)));
     state.drop_sms_of(step, person.tenant, &|number| person.is_in(number));
     let (common, subjects) = state.subjects_mut();
     subjects.for_each(|subject| subject.erase(common, person));

@@ -206,7 +206,10 @@ impl LoneState {
                     state.calls.name_parties(&state.common, &mut kind);
                     events.push(Event { id: EventId { position, index }, at: now, tenant, kind });
                 }
-                Publication::Audit(_) | Publication::LedgerEntry(_) | Publication::Chat(_) => {}
+                Publication::Audit(_)
+                | Publication::Change(_)
+                | Publication::LedgerEntry(_)
+                | Publication::Chat(_) => {}
             }
         }
         self.state = state;

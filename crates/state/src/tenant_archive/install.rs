@@ -52,6 +52,7 @@ pub(super) fn installed(
                 !matches!(
                     effect,
                     Publication::Audit(_)
+                        | Publication::Change(_)
                         | Publication::Event(_, EventKind::TenantRemoved(_) | EventKind::Commerce(_))
                 )
             });

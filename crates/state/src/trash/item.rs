@@ -45,7 +45,7 @@ macro_rules! by_kind {
                 }
             }
 
-            fn erased(&self) -> &DynResource {
+            pub(crate) fn erased(&self) -> &DynResource {
                 match self {
                     $(Self::$type(one) => &**one,)*
                 }

@@ -45,7 +45,7 @@ fn create_location(name: &str) -> Command {
     let expected = StoredVersion::of(&State::default(), Kind::Location, "acme", name);
     let location = Location { name: name.into(), networks: Vec::new(), ..location() };
     let changes = vec![ConfigChange::put("acme", location)];
-    Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))
+    Command::ConfigureIf(Box::new(ConditionalChanges::new(expected, changes)))
 }
 
 fn commands() -> Vec<Command> {

@@ -138,10 +138,14 @@ fn change_setting(
     extension: Option<String>,
 ) -> Response {
     let result = |prompt| Input::FlowEvent(Event::SettingChanged(prompt));
-    let change = extension.and_then(|extension| settings::set(ctx, call.tenant(), &extension, setting));
-    let Some((prompt, command)) = change else {
+    let change =
+        extension.as_ref().and_then(|extension| settings::set(ctx, call.tenant(), extension, setting));
+    let Some((prompt, mut command)) = change else {
         return answer(result(None));
     };
+    if let Command::ConfigureIf(wanted) = &mut command {
+        wanted.phone = extension.unwrap_or_default();
+    }
     let commit = Commit { command, on_success: Some(result(Some(prompt))), on_failure: Some(result(None)) };
     Response { input: None, commit: Some(commit) }
 }

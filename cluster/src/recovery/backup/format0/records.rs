@@ -51,7 +51,7 @@ newtypes! { Incarnation, NodeEpoch, CallEpoch, Revision, ClusterTime, Money }
 structs! {
     ArchiveRecord { stream, seq, position, payload }
     StreamHead { count, chain }
-    AuditRecord { at, principal, action }
+    AuditRecord { at, principal, action; change }
     Cdr {
         id, interaction, call, attempt, tenant, direction, from, to, start, answer, end, duration_s, billed_s, cost,
         currency, cause, trunk, node, epoch, quality; verification, charge, carriers, carrier_cost,

@@ -28,6 +28,8 @@ pub(crate) enum IndexKey {
     /// An event with a phone's quality report.
     PhoneReport(EventId, TenantId, tandem_state::phones::DialogKey),
     Audit,
+    /// An audit record with a change of the configuration: its owner, and the digest of its resource.
+    Change(TenantId, u64),
     /// A ledger entry, with its number within the account.
     Entry {
         tenant: TenantId,
@@ -53,7 +55,9 @@ impl From<&ArchiveRecord> for IndexKey {
                 }
                 _ => IndexKey::Event(event.id),
             },
-            ArchivePayload::Audit(_) => IndexKey::Audit,
+            ArchivePayload::Audit(audit) => audit.change.as_ref().map_or(IndexKey::Audit, |one| {
+                IndexKey::Change(one.owner, super::keys::resource(one.kind, &one.key))
+            }),
             ArchivePayload::Entry(entry) => IndexKey::Entry { tenant: entry.tenant, number: entry.number },
             ArchivePayload::Chat(chat) => match &**chat {
                 ChatRecord::Message(message) => IndexKey::ChatMessage {

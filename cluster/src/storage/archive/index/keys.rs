@@ -2,14 +2,17 @@
 //!
 //! Keys: `L stream seq` -> locations; `T tenant start seq`, `A start seq` -> CDRs by time; `C call attempt seq`; `G
 //! tenant entry` -> seq (the ledger); `E position index` -> events; `M thread number`, `U thread number` -> seq (a chat
-//! message, its latest update); `S tenant seq` (SMS); `V tenant dialog seq` (a phone's report). Numbers are big endian,
+//! message, its latest update); `S tenant seq` (SMS); `V tenant dialog seq` (a phone's report); `H seq`, `I tenant
+//! seq`, `J tenant resource seq` (changes of the configuration). Numbers are big endian,
 //! so that keys sort numerically. The catalogue adds rows of its own.
 //!
 //! `L`, `T`, `A` and `E` rows hold [`runs`]. An `L` key names the first record of its run, and the others the last.
 
 use std::collections::BTreeMap;
 
+use sha2::{Digest, Sha256};
 use tandem_state::archive::Stream;
+use tandem_state::config::Kind;
 use tandem_state::messaging::chat::MessageId;
 use tandem_state::phones::DialogKey;
 use tandem_state::{CallId, EventId, TenantId};
@@ -45,6 +48,12 @@ pub(crate) fn key_rows<'a>(records: impl Iterator<Item = &'a IndexEntry>) -> Row
                 rows.push((phone_report(tenant, dialog, record.seq), Vec::new()));
             }
             IndexKey::Audit => {}
+            IndexKey::Change(owner, resource) => {
+                let scopes = [(None, None), (Some(owner), None), (Some(owner), Some(resource))];
+                rows.extend(
+                    scopes.map(|(owner, resource)| (change(owner, resource, record.seq), Vec::new())),
+                );
+            }
             IndexKey::Entry { tenant, number } => rows.push((ledger_entry(tenant, number), seq.to_vec())),
             IndexKey::ChatMessage { id, sms_of } => {
                 rows.push((chat_message(id), seq.to_vec()));
@@ -93,6 +102,24 @@ pub(crate) fn chat_update(id: MessageId) -> Vec<u8> {
 
 pub(crate) fn sms(tenant: TenantId, seq: u64) -> Vec<u8> {
     [&b"S"[..], &tenant.0.to_be_bytes(), &seq.to_be_bytes()].concat()
+}
+
+/// The digest by which a resource's changes are found.
+pub(crate) fn resource(kind: Kind, key: &str) -> u64 {
+    super::last_number(
+        &Sha256::new().chain_update(tandem_encoding::encode(&kind)).chain_update(key).finalize(),
+    )
+}
+
+pub(crate) fn change(owner: Option<TenantId>, resource: Option<u64>, seq: u64) -> Vec<u8> {
+    let seq = seq.to_be_bytes();
+    match (owner, resource) {
+        (None, _) => [&b"H"[..], &seq].concat(),
+        (Some(owner), None) => [&b"I"[..], &owner.0.to_be_bytes(), &seq].concat(),
+        (Some(owner), Some(resource)) => {
+            [&b"J"[..], &owner.0.to_be_bytes(), &resource.to_be_bytes(), &seq].concat()
+        }
+    }
 }
 
 pub(crate) fn phone_report(tenant: TenantId, dialog: DialogKey, seq: u64) -> Vec<u8> {

@@ -136,9 +136,7 @@ pub(crate) fn if_unchanged<T: ResourceTable>(
     changes: Vec<ConfigChange>,
 ) -> Command {
     match version_seen(view, T::KIND, tenant, key) {
-        Some(expected) => {
-            Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))
-        }
+        Some(expected) => Command::ConfigureIf(Box::new(ConditionalChanges::new(expected, changes))),
         None => Command::Configure { changes },
     }
 }
