@@ -58,8 +58,11 @@ async fn authorize(api: &Api, route: &Route, parts: &mut Parts) -> Result<Client
     match route.access {
         Access::Public => Ok(host),
         Access::Console => ConsoleSession::from_request_parts(parts, api).await.map(|_| host),
-        Access::Role(role) | Access::Paying(role) => {
-            let session = Session::authorize(parts, api, role).await?;
+        Access::Role(_) | Access::Paying(_) => {
+            let session = Session::authenticate(parts, api).await?;
+            let client = session.client();
+            let session = crate::staff::view_as::narrow(api, session, parts).await?;
+            route.check_rights(&session.identity).map_err(Problem::forbidden)?;
             crate::guards::moved::check(&session, &parts.method)?;
             if !route.access.admits_frozen_tenant(&parts.method) {
                 crate::guards::freeze::check(&session)?;
@@ -67,7 +70,6 @@ async fn authorize(api: &Api, route: &Route, parts: &mut Parts) -> Result<Client
             if route.body != BodyLimit::None {
                 check_tenant(api, &session, parts).await?;
             }
-            let client = session.client();
             parts.extensions.insert(session);
             Ok(client)
         }

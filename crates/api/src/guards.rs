@@ -11,7 +11,7 @@ pub(crate) mod users;
 
 use tandem_state::TenantId;
 use tandem_state::commerce::{NumberState, recipients};
-use tandem_state::config::{AnyResource, ConfigChange, Device, Extension, Handset, Kind, Tenant};
+use tandem_state::config::{AnyResource, ConfigChange, Device, Extension, Handset, Kind, Tenant, UserRole};
 
 use crate::api::Api;
 use crate::problem::Problem;
@@ -27,6 +27,9 @@ pub(crate) async fn check_changes(
     changes: &[ConfigChange],
 ) -> Result<(), Problem> {
     changes.iter().filter(|_| !session.is_operator()).try_for_each(|change| check_change(session, change))?;
+    if session.identity.limited_to == Some(UserRole::Support) {
+        changes.iter().try_for_each(|change| crate::staff::check_change(session, change))?;
+    }
     reauthentication::check(api, session, changes).await
 }
 

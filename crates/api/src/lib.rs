@@ -51,6 +51,7 @@ mod server;
 mod session;
 mod shares;
 mod side_port;
+mod staff;
 mod suppliers;
 mod switch;
 pub mod time;

@@ -45,7 +45,7 @@ fn is_operator(view: &State, secret: &str) -> bool {
     token::find(view, secret).is_some_and(|(owner, token)| {
         !token.once
             && !token.is_for_phones()
-            && TokenIdentity::of(view, owner, token).role == UserRole::Operator
+            && TokenIdentity::of(view, owner, token).shown_role() == UserRole::Operator
     })
 }
 

@@ -24,6 +24,8 @@ pub(crate) use crate::body::BodyLimit;
 pub(crate) use crate::lists::ListKind;
 use crate::lists::routes::PARAMETERS;
 use crate::problem::Problem;
+use crate::session::TokenIdentity;
+use crate::staff::Grant;
 
 pub(crate) type Schemas = Vec<(String, RefOr<Schema>)>;
 type Describe = dyn Fn(&mut Schemas) -> utoipa::openapi::path::Operation + Send + Sync;
@@ -114,6 +116,30 @@ pub(crate) struct Route {
 }
 
 impl Route {
+    /// Whether a limited role may use it.
+    pub(crate) fn grants(&self, role: UserRole) -> bool {
+        self.access == Access::Console || Grant::of(&self.handler.method(), &self.handler.path).has(role)
+    }
+
+    /// An error says why the identity may not use it. A public route counts as an operator's.
+    pub(crate) fn check_rights(&self, identity: &TokenIdentity) -> Result<(), String> {
+        let (required, own) = (self.access.role().unwrap_or(UserRole::Operator), identity.role);
+        // A stream would go on with the rights of the token itself.
+        let is_plain_read =
+            || self.handler.method() == Method::GET && !self.handler.path.ends_with("/events");
+        let is_open = |role| own >= required && self.grants(role);
+        match identity.limited_to {
+            Some(role) if identity.is_viewed && !(is_plain_read() && is_open(role)) => {
+                Err("viewing as a user allows only the reads that both of you may make".to_owned())
+            }
+            Some(role) if !is_open(role) => Err(format!("your role {role} does not allow this operation")),
+            None if own < required => {
+                Err(format!("this operation requires the role {required}; your role is {own}"))
+            }
+            _ => Ok(()),
+        }
+    }
+
     pub(crate) fn check_parameters(&self, query: &str) -> Result<(), Problem> {
         if !self.handler.is_strict {
             return Ok(());
@@ -171,17 +197,17 @@ impl RouteTable {
 
     /// The operations that a role may use, such as `GET /v1/calls`. The console shows its pages accordingly. Those
     /// that need no token are listed only for operators.
-    pub(crate) fn allowed_operations(&self, role: UserRole) -> Vec<String> {
-        self.operations(role, |_| true)
+    pub(crate) fn allowed_operations(&self, identity: &TokenIdentity) -> Vec<String> {
+        self.operations(identity, |_| true)
     }
 
     /// Those of the role's operations that a freeze refuses.
-    pub(crate) fn frozen_operations(&self, role: UserRole) -> Vec<String> {
-        self.operations(role, |route| !route.access.admits_frozen_tenant(&route.handler.method()))
+    pub(crate) fn frozen_operations(&self, identity: &TokenIdentity) -> Vec<String> {
+        self.operations(identity, |route| !route.access.admits_frozen_tenant(&route.handler.method()))
     }
 
-    fn operations(&self, role: UserRole, is_wanted: fn(&Route) -> bool) -> Vec<String> {
-        let allowed = self.0.iter().filter(|route| route.access.role().unwrap_or(UserRole::Operator) <= role);
+    fn operations(&self, identity: &TokenIdentity, is_wanted: fn(&Route) -> bool) -> Vec<String> {
+        let allowed = self.0.iter().filter(|route| route.check_rights(identity).is_ok());
         let allowed = allowed.filter(|route| is_wanted(route));
         let mut handlers: Vec<&Handler> = allowed.map(|route| &route.handler).collect();
         handlers.sort_by(|one, other| one.path.cmp(&other.path));

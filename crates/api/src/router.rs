@@ -73,6 +73,7 @@ fn cors_layer(api: &Api) -> CorsLayer {
             IDEMPOTENCY_KEY,
             LAST_EVENT_ID,
             PASSWORD,
+            crate::staff::view_as::VIEW_AS,
             HeaderName::from_static("x-tandem-passphrase"),
         ])
         .expose_headers([header::ETAG, crate::warnings::WARNING])

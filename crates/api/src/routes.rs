@@ -32,6 +32,7 @@ pub(crate) type Shared = State<Api>;
 
 pub(crate) fn add_to(table: &mut RouteTable) {
     crate::console::add_to(table);
+    crate::staff::view_as::add_to(table);
     audio::add_to(table);
     billing::add_to(table);
     calls::add_to(table);

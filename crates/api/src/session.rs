@@ -35,7 +35,12 @@ pub(crate) struct Session {
 /// The identity and permissions behind a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TokenIdentity {
+    /// For limited staff, `operator` or `reseller`: it decides which tenants they see.
     pub(crate) role: UserRole,
+    /// `support`, `billing` or `viewer`. See [`crate::staff`].
+    pub(crate) limited_to: Option<UserRole>,
+    /// Staff are viewing as this user.
+    pub(crate) is_viewed: bool,
     /// The tenant that the identity belongs to, or the provider.
     pub(crate) owner: TenantId,
     /// The user's login name. Empty if the token has no user.
@@ -66,14 +71,24 @@ impl TokenIdentity {
         let sells_as = user.and_then(|user| view.tenant_by_name(user.tenant.as_deref()?));
         let extension = token.extension.clone();
         let name = user.map(|user| &user.name).or_else(|| Some(&view.extension(owner, &extension)?.name));
+        let is_of_reseller = owner != TenantId::PROVIDER || user.is_some_and(|user| user.tenant.is_some());
+        let limited_to = role.is_limited_staff().then_some(role);
         TokenIdentity {
-            role,
+            role: limited_to
+                .map_or(role, |_| if is_of_reseller { UserRole::Reseller } else { UserRole::Operator }),
+            limited_to,
+            is_viewed: false,
             owner: sells_as.map_or(owner, |(tenant, _)| tenant),
             email: token.user.clone(),
             name: name.cloned().unwrap_or_default(),
             extension,
             queues: user.map(|user| user.queues.clone()).unwrap_or_default(),
         }
+    }
+
+    /// The role as its user or token has it.
+    pub(crate) fn shown_role(&self) -> UserRole {
+        self.limited_to.unwrap_or(self.role)
     }
 
     /// The brand that the identity sees. An operator sees none.
@@ -196,8 +211,8 @@ impl FromRequestParts<Api> for Session {
 }
 
 impl Session {
-    /// Authenticates the bearer token, and checks that it has at least the role `required`.
-    pub(crate) async fn authorize(parts: &Parts, api: &Api, required: UserRole) -> Result<Session, Problem> {
+    /// Authenticates the bearer token.
+    pub(crate) async fn authenticate(parts: &Parts, api: &Api) -> Result<Session, Problem> {
         let secret = bearer(parts)?;
         let consistency = ReadConsistency::of(parts)?;
         if token::find(&api.cluster.view(), secret).is_none() {
@@ -218,12 +233,6 @@ impl Session {
             ));
         }
         let identity = TokenIdentity::of(&view, owner, token);
-        if identity.role < required {
-            return Err(Problem::forbidden(format!(
-                "this operation requires the role {required}; your role is {}",
-                identity.role
-            )));
-        }
         let password = reauthentication::password_in(&parts.headers);
         let (token_id, token_hash) = (token.id.clone(), token.hash);
         if let Some(connection) = parts.extensions.get::<ConnectionSlot>() {

@@ -64,6 +64,7 @@ const NARROWED_ROUTES: &[&str] = &[
 
 /// The roles of tenant tokens, from least to most privileged.
 const ROLES: [&str; 4] = ["user", "supervisor", "tenant_admin", "reseller"];
+const STAFF: [&str; 3] = ["support", "billing", "viewer"];
 
 /// Creates a token of this tenant for each role.
 async fn tokens(node: &Node, tenant: &str) -> Vec<String> {
@@ -150,6 +151,10 @@ async fn the_permissions_of_each_role_match_rights_txt() {
             may.extend((status != 403).then_some(*role));
         }
         may.push("operator");
+        let staff = &document["paths"][&path][&method]["x-staff-roles"];
+        may.extend(
+            STAFF.iter().filter(|role| staff.as_array().is_some_and(|all| all.contains(&json!(role)))),
+        );
         table += &format!("{:6} {path:48} {}\n", method.to_uppercase(), may.join(" "));
     }
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/rights.txt");
@@ -157,6 +162,35 @@ async fn the_permissions_of_each_role_match_rights_txt() {
         std::fs::write(file, &table).unwrap();
     }
     assert_eq!(table, std::fs::read_to_string(file).unwrap_or_default());
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn limited_staff_use_only_their_routes_and_a_resellers_only_its_tenants() {
+    let node = Node::with_tenants().await;
+    let document = node.get("/v1/openapi.json").await.body;
+    for role in STAFF {
+        let token = async |body| node.send("POST", "/v1/tokens", &node.operator, body).await.field("token");
+        let (own, resellers) =
+            (token(json!({"role": role})).await, token(json!({"role": role, "tenant": "acme"})).await);
+        for (path, method) in protected_operations(&document) {
+            let listed = document["paths"][&path][&method]["x-staff-roles"].as_array();
+            if listed.is_some_and(|all| all.contains(&json!(role))) {
+                let (status, text) = status(&node, &method, &path, "globex", &resellers).await;
+                let is_narrowed = NARROWED_ROUTES.contains(&path.as_str()) && !text.contains("globex");
+                assert!(
+                    [403, 404].contains(&status) || is_narrowed,
+                    "{role} {method} {path}: {status} {text}"
+                );
+            } else {
+                assert_eq!(
+                    status(&node, &method, &path, "acme", &own).await.0,
+                    403,
+                    "{role} {method} {path}"
+                );
+            }
+        }
+    }
     node.stop().await;
 }
 

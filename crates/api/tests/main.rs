@@ -45,6 +45,7 @@ mod search;
 mod signup;
 mod skipped;
 mod speech;
+mod staff;
 mod tenant_archive;
 mod tenant_tokens;
 mod trash;

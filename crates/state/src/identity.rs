@@ -198,7 +198,7 @@ impl Resource for IdentityProvider {
 
     fn check_owner(&self, is_provider: bool) -> Result<(), ValidationError> {
         let why = match self.default_role {
-            Some(role) if is_provider && role != UserRole::Operator => {
+            Some(role) if is_provider && role != UserRole::Operator && !role.is_limited_staff() => {
                 reason!(
                     NotApplicable,
                     "must be operator at the top level; to create a tenant's users, add the identity \

@@ -79,7 +79,8 @@ fn grants_access(session: &Session, change: &ConfigChange) -> bool {
         AnyResource::Token(token) => owner.is_none_or(|owner| is_api_token_or_admin_link(view, owner, token)),
         AnyResource::User(user) => {
             let former = owner.and_then(|owner| view.find::<User>(owner, &user.email));
-            user.role >= UserRole::TenantAdmin && !former.is_some_and(|former| has_same_access(former, user))
+            (user.role >= UserRole::TenantAdmin || user.role.is_limited_staff())
+                && !former.is_some_and(|former| has_same_access(former, user))
         }
         // It can log in as any of its owner's users.
         AnyResource::IdentityProvider(_) => true,

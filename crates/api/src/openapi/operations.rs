@@ -1,6 +1,7 @@
 //! Completes the operations of the OpenAPI document: parameter descriptions, examples and the minimum role.
 
 use serde_json::{Map, Value};
+use tandem_state::config::UserRole;
 
 use super::fields::{example, unwrap_lines};
 use crate::route_table::{Access, RouteTable};
@@ -58,6 +59,11 @@ pub(super) fn annotate(document: &mut Value) {
     for route in RouteTable::get().routes() {
         if let Some(Value::Object(operation)) = document.pointer_mut(&route.pointer()) {
             annotate_operation(route.access, operation);
+            let staff = [UserRole::Support, UserRole::Billing, UserRole::Viewer]
+                .into_iter()
+                .filter(|role| route.grants(*role));
+            let staff = Vec::from_iter(staff.map(|role| role.to_string()));
+            operation.extend((!staff.is_empty()).then(|| ("x-staff-roles".to_owned(), staff.into())));
         }
     }
 }

@@ -211,7 +211,7 @@ impl EventForwarder {
                     view.chat.is_own_chat_event(&view.common, *owner, extension, kind)
                 }
                 EventKind::Queue(news) => self.identity.can_see_queue(&news.queue),
-                EventKind::Sms(_) => self.identity.role >= UserRole::TenantAdmin,
+                EventKind::Sms(_) => self.identity.shown_role() >= UserRole::TenantAdmin,
                 _ => true,
             };
             if is_visible && (self.tenant.is_none() || self.tenant == event.tenant) {
@@ -230,7 +230,8 @@ impl EventForwarder {
         let is_foreign = |tenant: TenantId| {
             tenant != now.owner && view.tenant(tenant).is_some() && view.reseller(tenant) != Some(now.owner)
         };
-        if (now.role, now.owner) != (self.identity.role, self.identity.owner)
+        if (now.role, now.limited_to, now.owner)
+            != (self.identity.role, self.identity.limited_to, self.identity.owner)
             || (now.role != UserRole::Operator && self.tenant.is_some_and(is_foreign))
         {
             return Err(StreamClosed);

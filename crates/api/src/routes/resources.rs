@@ -33,7 +33,7 @@ use crate::warnings::{Warned, configure_if};
 
 pub(crate) use conditional::{edit, if_all_unchanged, if_unchanged, import as import_all, until_settled};
 pub(crate) use patch::MergePatch;
-pub(crate) use rights::Served;
+pub(crate) use rights::{Served, is_read_by_staff};
 pub(super) use row::ResourceRow;
 pub(crate) use table::{ResourceSchema, add_to, schemas};
 
@@ -118,7 +118,7 @@ pub(super) fn is_visible(session: &Session, one: &DynResource) -> bool {
 }
 
 /// Finds a resource that the session may see. Any other gets 404.
-pub(super) fn find<'a, T: ResourceTable>(
+pub(crate) fn find<'a, T: ResourceTable>(
     session: &'a Session,
     tenant: &str,
     key: &str,
@@ -206,9 +206,18 @@ fn whole_body(
     kind: Kind,
     tenant: &str,
     key: &str,
-    body: Fields,
+    mut body: Fields,
 ) -> Result<Fields, Problem> {
+    let secret =
+        kind.info().secrets.iter().find(|name| body.get(**name).is_some_and(|given| !given.is_null()));
+    crate::staff::check_no_secret(session, secret.copied())?;
     if !session.preconditions.is_patch() {
+        // Limited staff cannot send back what they do not see.
+        if let (Some(_), Ok(stored)) = (session.identity.limited_to, visible(session, kind, tenant, key)) {
+            let is_kept =
+                |name: &str| hidden_fields(session, stored).contains(&name) && !body.contains_key(name);
+            body.extend(Vec::from_iter(public_fields(stored).into_iter().filter(|(name, _)| is_kept(name))));
+        }
         return Ok(body);
     }
     MergePatch(body).apply_to(visible(session, kind, tenant, key)?, owner(session, kind, tenant)?.1)
@@ -319,7 +328,11 @@ pub(super) async fn store(
     let view = api.cluster.view();
     let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.index().by_name.get(&tenant) };
     let id = id.ok_or_else(|| Problem::conflict("the tenant was deleted concurrently"))?;
-    Ok(done.map(|position| JsonResponse::ok(position, to_json(&view, *id, &*one)).with_etag(etag)))
+    let shown = match session.identity.limited_to {
+        Some(_) => to_json_for(session, *id, &*one),
+        None => to_json(&view, *id, &*one),
+    };
+    Ok(done.map(|position| JsonResponse::ok(position, shown).with_etag(etag)))
 }
 
 pub(super) async fn remove(
@@ -424,13 +437,20 @@ pub(super) fn parse_body(kind: Kind, mut body: Fields, key: String) -> Result<Bo
     })
 }
 
-/// Serialises a resource for this session. Users do not see the private fields of other extensions.
+/// The fields that this session does not see, besides the secrets. Users do not see the private ones of other
+/// extensions, which include those that limited staff do not see.
+pub(super) fn hidden_fields(session: &Session, one: &DynResource) -> &'static [&'static str] {
+    match session.only_extension() {
+        Some(own) if own != one.key() => one.kind().info().private,
+        _ if session.identity.limited_to.is_some() => crate::staff::hidden_fields(one.kind()),
+        _ => &[],
+    }
+}
+
 fn to_json_for(session: &Session, tenant: TenantId, one: &DynResource) -> Value {
-    let mut to_json = to_json(&session.view, tenant, one);
-    if let Some(fields) =
-        to_json.as_object_mut().filter(|_| session.only_extension().is_some_and(|own| own != one.key()))
-    {
-        fields.retain(|name, _| !one.kind().info().private.contains(&name.as_str()));
+    let (mut to_json, hidden) = (to_json(&session.view, tenant, one), hidden_fields(session, one));
+    if let Some(fields) = to_json.as_object_mut() {
+        fields.retain(|name, _| !hidden.contains(&name.as_str()));
     }
     to_json
 }

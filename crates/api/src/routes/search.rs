@@ -176,7 +176,7 @@ impl Search {
         describe: impl Fn(TenantId, &T) -> (String, String),
     ) -> Ranked {
         let session = &self.session;
-        if session.identity.role < required {
+        if session.identity.role < required || !super::resources::is_read_by_staff(session, T::KIND) {
             return Vec::new();
         }
         let tenants = session.view.index().by_name.values().copied().filter(|id| session.can_see_tenant(*id));

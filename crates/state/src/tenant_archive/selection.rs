@@ -84,7 +84,7 @@ pub(super) fn open_rows(state: &State, tenant: TenantId) -> Vec<(String, Vec<u8>
 /// The name of the tenant that a row of the provider's tables belongs to; empty if it is the provider's own.
 pub(crate) fn holder<'a>(common: &'a Common, resource: &'a Any) -> &'a str {
     fn reseller_of(user: &User) -> &str {
-        user.tenant.as_deref().filter(|_| user.role == UserRole::Reseller).unwrap_or_default()
+        user.tenant.as_deref().filter(|_| user.role != UserRole::Operator).unwrap_or_default()
     }
     match resource {
         Any::Issuer(one) => one.reseller.as_str(),

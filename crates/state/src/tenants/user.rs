@@ -42,7 +42,8 @@ pub struct User {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub extension: Option<String>,
     /// Tenant. For a reseller, the reseller's own tenant (required). For an operator, the tenant that has the
-    /// operator's `extension`. Not allowed for other roles. Example: `"acme"`.
+    /// operator's `extension`. For `support`, `billing` and `viewer`, the reseller that they work for, if any. Not
+    /// allowed for other roles. Example: `"acme"`.
     #[n(5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenant: Option<String>,
@@ -95,18 +96,30 @@ pub struct User {
     pub recovery_codes: Vec<Secret>,
 }
 
-/// A role, from the fewest rights to the most.
+/// A role. From `user` to `operator`, each has the rights of those before it.
 ///
 /// - `user`: uses the browser phone, and sees the own extension's calls, CDRs and voicemail.
 /// - `supervisor`: also sees the tenant's calls and queues, hangs up calls and monitors agents.
 /// - `tenant_admin`: changes the tenant's configuration, except for its billing and limits.
 /// - `reseller`: administers each tenant that it sells to, and that tenant's account.
 /// - `operator`: has all rights.
+/// - `support`, `billing`, `viewer`: staff of the provider, or with `tenant` of a reseller. They repair phone settings,
+///   handle invoices and payments, or only read. None reads secrets or hears audio.
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum UserRole {
+    // These come first, so that a comparison with another role grants them nothing.
+    /// Reads what `support` and `billing` read.
+    #[n(6, since = 6)]
+    Viewer,
+    /// Handles invoices, payments and prices.
+    #[n(7, since = 6)]
+    Billing,
+    /// Looks up calls and phones, and repairs harmless settings.
+    #[n(8, since = 6)]
+    Support,
     /// Uses the browser phone, and sees the own extension's data.
     #[default]
     #[n(1)]
@@ -128,13 +141,21 @@ pub enum UserRole {
 impl UserRole {
     /// Whether users with this role belong to the provider rather than to a tenant.
     pub fn is_provider_role(self) -> bool {
-        self >= UserRole::Reseller
+        self >= UserRole::Reseller || self.is_limited_staff()
+    }
+
+    /// Whether it has only a part of an operator's or a reseller's rights.
+    pub fn is_limited_staff(self) -> bool {
+        self < UserRole::User
     }
 }
 
 impl fmt::Display for UserRole {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
+            UserRole::Viewer => "viewer",
+            UserRole::Billing => "billing",
+            UserRole::Support => "support",
             UserRole::User => "user",
             UserRole::Supervisor => "supervisor",
             UserRole::TenantAdmin => "tenant_admin",
@@ -224,6 +245,9 @@ impl Resource for User {
                 "tenant",
                 reason!(Required, "is required for this role", was = "is missing: whose is this extension?"),
             )),
+            (role, _) if role.is_limited_staff() && self.extension.is_some() => {
+                Err(ValidationError::new("extension", reason!(NotApplicable, "is not for the role {role}")))
+            }
             (role, Some(_)) if !role.is_provider_role() => Err(ValidationError::new(
                 "tenant",
                 reason!(

@@ -58,8 +58,8 @@ pub(crate) struct CallHandling {
     pin: Option<Secret>,
 }
 
-impl From<&Extension> for CallHandling {
-    fn from(extension: &Extension) -> CallHandling {
+impl CallHandling {
+    fn of(extension: &Extension, hides_calendar: bool) -> CallHandling {
         let forward = extension.forward.as_deref().cloned().unwrap_or_default();
         let mut shown = extension.clone();
         shown.redact();
@@ -72,7 +72,7 @@ impl From<&Extension> for CallHandling {
             one_call,
             speed_dials,
             mobile: Some(extension.mobile.clone()).filter(|mobile| !mobile.is_empty()),
-            calendar,
+            calendar: calendar.filter(|_| !hides_calendar),
             calendar_error,
             pin,
         }
@@ -98,7 +98,8 @@ pub(crate) async fn show(
     session: Session,
     Path((tenant, number)): Path<(String, String)>,
 ) -> Result<JsonResponse<CallHandling>, Problem> {
-    let settings = find_extension(&session, &tenant, &number)?.into();
+    let settings =
+        CallHandling::of(find_extension(&session, &tenant, &number)?, session.identity.limited_to.is_some());
     Ok(session.respond(settings))
 }
 
@@ -114,11 +115,13 @@ pub(crate) async fn change(
     Path((tenant, number)): Path<(String, String)>,
     JsonRequest { session, key, body }: JsonRequest<CallHandling>,
 ) -> Result<Warned<JsonResponse<CallHandling>>, Problem> {
+    let hides_calendar = session.identity.limited_to.is_some();
     let change = |session: &Session| -> Result<Extension, Problem> {
         let known = find_extension(session, &tenant, &number)?;
         let CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, .. } =
             body.clone();
         let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
+        let calendar = calendar.or_else(|| known.calendar.clone().filter(|_| hides_calendar));
         let mut updated = Extension {
             do_not_disturb,
             forward,
@@ -130,9 +133,10 @@ pub(crate) async fn change(
             ..known.clone()
         };
         updated.mobile = body.mobile.clone().unwrap_or(updated.mobile);
+        crate::staff::check_no_secret(session, updated.pin.as_ref().map(|_| "pin"))?;
         updated.complete(Some(known), "", &HostEnv)?;
         Ok(updated)
     };
     let done = edit(&api, session, key, &tenant, change).await?;
-    Ok(done.map(|(position, updated)| JsonResponse::ok(position, CallHandling::from(&updated))))
+    Ok(done.map(|(position, updated)| JsonResponse::ok(position, CallHandling::of(&updated, hides_calendar))))
 }

@@ -1,9 +1,12 @@
 //! The roles and the body limit of each resource type. A type without a row here has no routes, and does not compile
 //! in the lists of resource types.
 
+use axum::http::Method;
 use tandem_state::config::*;
 
 use crate::route_table::BodyLimit;
+use crate::session::Session;
+use crate::staff::Grant;
 
 /// A resource type that the generic routes serve. The roles apply to a tenant's resources. Those of the provider are
 /// for operators only, except that a reseller manages its own issuers, plans and rate decks.
@@ -76,4 +79,20 @@ served! {
     SpendCap: read Operator, write Operator, body JSON;
     StirShaken: read Operator, write Operator, body JSON;
     Trunk: read Operator, write Operator, body JSON;
+}
+
+/// Whether a session may read this type as far as a limited role decides it.
+pub(crate) fn is_read_by_staff(session: &Session, kind: Kind) -> bool {
+    macro_rules! list_of {
+        ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
+            fn list_of(kind: Kind) -> &'static str {
+                match kind { $(Kind::$type => stringify!($list),)* }
+            }
+        };
+    }
+    tandem_state::for_each_resource!(list_of);
+    session.identity.limited_to.is_none_or(|role| {
+        let list = list_of(kind).replace('_', "-");
+        [format!("T/{list}"), list].iter().any(|path| Grant::of(&Method::GET, path).has(role))
+    })
 }

@@ -17,8 +17,7 @@ pub(crate) struct ResourceRow<'a> {
 
 impl ResourceRow<'_> {
     fn hidden(&self) -> [&'static [&'static str]; 2] {
-        let is_colleague = self.session.only_extension().is_some_and(|own| own != self.one.key());
-        [self.one.kind().info().secrets, if is_colleague { self.one.kind().info().private } else { &[] }]
+        [self.one.kind().info().secrets, super::hidden_fields(self.session, self.one)]
     }
 
     fn is_hidden(&self, name: &str) -> bool {

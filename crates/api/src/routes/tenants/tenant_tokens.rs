@@ -109,10 +109,11 @@ pub(crate) async fn remove(
 
 /// Refuses a token that would have more rights than the session, and a login link for the session's own user.
 fn check_rights(session: &Session, owner: TenantId, body: &TokenBody) -> Result<(), Problem> {
-    let is_allowed = match body.role {
-        Some(UserRole::Reseller) if session.identity.owner != owner => session.is_operator(),
-        role => role.is_none_or(|role| role <= session.identity.role),
-    };
+    let is_allowed =
+        match body.role.map(|role| if role.is_limited_staff() { UserRole::Reseller } else { role }) {
+            Some(UserRole::Reseller) if session.identity.owner != owner => session.is_operator(),
+            role => role.is_none_or(|role| role <= session.identity.role),
+        };
     if !is_allowed {
         return Err(Problem::forbidden("a token cannot have more rights than you have"));
     }

@@ -127,6 +127,7 @@ impl TokenBody {
         }
         match (self.role, &self.tenant) {
             (Some(UserRole::Operator), None) => Ok(TenantId::PROVIDER),
+            (Some(role), None) if role.is_limited_staff() => Ok(TenantId::PROVIDER),
             (Some(UserRole::Operator), Some(_)) => {
                 Err(Problem::invalid("tenant", "an operator token covers all tenants; omit tenant"))
             }
@@ -205,7 +206,9 @@ pub(crate) async fn issue(
         extension: body.resolve_extension(&session.view, owner),
         user: body.user.as_deref().map(User::normalize_key).unwrap_or_default(),
         // The other roles follow from the token's tenant, user or extension.
-        role: body.role.filter(|role| matches!(role, UserRole::Supervisor | UserRole::Reseller)),
+        role: body
+            .role
+            .filter(|role| !matches!(role, UserRole::User | UserRole::TenantAdmin | UserRole::Operator)),
         device: body.device.as_deref().map(Device::normalize_key).unwrap_or_default(),
         once: body.once || body.device.is_some(),
         until: (body.once || body.device.is_some()).then(|| now.plus_ms(ONE_TIME_TTL_MS)),

@@ -100,5 +100,5 @@ impl NewTokenView {
 
 fn role_and_tenant(state: &State, owner: TenantId, token: &Token) -> (UserRole, Option<String>) {
     let tenant = (owner != TenantId::PROVIDER).then(|| tenant_name(state, owner));
-    (TokenIdentity::of(state, owner, token).role, tenant)
+    (TokenIdentity::of(state, owner, token).shown_role(), tenant)
 }
