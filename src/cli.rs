@@ -7,6 +7,7 @@ pub(crate) mod call_control;
 mod calls;
 mod cdrs;
 pub(crate) mod certificates;
+pub(crate) mod changes;
 mod cluster;
 pub(crate) mod commerce;
 mod delete;
@@ -160,6 +161,12 @@ pub(crate) enum Command {
     /// List, restore or purge the tenants and resources that were deleted recently, by default in the last 14 days
     #[command(subcommand, after_help = "Example:\n  tandem trash list")]
     Trash(TrashCommand),
+    /// Show who has changed the configuration, with each field before and after, newest first
+    #[command(after_help = "Examples:\n  tandem changes\n  tandem changes extension 101 --tenant acme")]
+    Changes(changes::ChangesOptions),
+    /// Take back one action of `tandem changes` as a whole; refused if one of its fields has changed since
+    #[command(after_help = "Example:\n  tandem undo 17")]
+    Undo(changes::UndoOptions),
     /// Show a tenant's balance and the amount reserved for its active calls
     #[command(after_help = "Example:\n  tandem balance acme")]
     Balance {

@@ -9,6 +9,7 @@ mod call_control;
 mod calls;
 mod cdrs;
 mod certificates;
+mod changes;
 mod cluster;
 mod commerce;
 mod completion;
@@ -118,6 +119,8 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
             with_client(&remote, |client| resources::list(client, "trunks".to_owned(), None, remote.format()))
         }
         Command::Certificates(args) => certificates::run(args),
+        Command::Changes(args) => with_client(&args.remote, |client| changes::list(client, &args)),
+        Command::Undo(args) => with_client(&args.remote, |client| changes::undo(client, &args)),
         Command::Trash(TrashCommand::List { tenant, remote }) => {
             with_client(&remote, |client| trash::list(client, tenant, remote.format()))
         }

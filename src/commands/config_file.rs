@@ -18,6 +18,8 @@ use crate::text_file;
 #[derive(Debug, Serialize, Deserialize)]
 struct Applied {
     changes: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    fields: Vec<tandem_api::views::changes::FieldChange>,
     dry_run: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
@@ -69,7 +71,9 @@ pub(super) async fn export(client: Client, with_secrets: bool, format: Option<Fo
 
 fn format_changes(applied: &Applied) -> String {
     let warnings = applied.warnings.iter().map(|line| format!("warning: {}\n", escape_controls(line)));
-    let changes: String = applied.changes.iter().map(|line| format!("{line}\n")).chain(warnings).collect();
+    let values = applied.fields.iter().map(super::changes::describe);
+    let changes: String =
+        applied.changes.iter().map(|line| format!("{line}\n")).chain(values).chain(warnings).collect();
     match (applied.changes.len(), applied.dry_run) {
         (0, _) => {
             // An operator who tries a rollback with `staged: true` must learn that the tenant is still in service.

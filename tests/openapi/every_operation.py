@@ -9,6 +9,7 @@ from pathlib import Path
 
 import calls
 import certificates
+import changes
 import chat
 import commerce
 import crm
@@ -75,6 +76,7 @@ SCENARIOS = [
     calls.recordings,
     personal_data.erasure,
     trash.restore_and_purge,
+    changes.undo_and_view,
     migration.cut_over,
     moves.cancelled_move,
     nodes.event_streams,

@@ -3,6 +3,7 @@
 pub(crate) mod audio;
 pub(crate) mod billing;
 pub(crate) mod calls;
+pub(crate) mod changes;
 pub(crate) mod commerce;
 pub(crate) mod config;
 pub(crate) mod erasures;
@@ -36,6 +37,7 @@ pub(crate) fn add_to(table: &mut RouteTable) {
     audio::add_to(table);
     billing::add_to(table);
     calls::add_to(table);
+    changes::add_to(table);
     commerce::add_to(table);
     config::add_to(table);
     erasures::add_to(table);

@@ -4,6 +4,7 @@
 pub mod audio;
 pub(crate) mod billing;
 pub(crate) mod calls;
+pub mod changes;
 pub mod commerce;
 pub mod erasure;
 mod event;

@@ -85,12 +85,23 @@ pub(crate) async fn configure_if(
     expected: Option<StoredVersion>,
     changes: Vec<ConfigChange>,
 ) -> Result<Warned<u64>, Problem> {
+    let command = match expected {
+        Some(expected) => Command::ConfigureIf(Box::new(ConditionalChanges::new(expected, changes))),
+        None => Command::Configure { changes },
+    };
+    configure(api, session, key, command).await
+}
+
+/// Like [`configure_if`], for a whole command.
+pub(crate) async fn configure(
+    api: &Api,
+    session: &Session,
+    key: Option<IdempotencyKey>,
+    command: Command,
+) -> Result<Warned<u64>, Problem> {
+    let changes = command.config_changes().to_vec();
     printable::check_changes(&session.view, &changes).await?;
     check_emergency_references(session, &changes)?;
-    let command = match expected {
-        Some(expected) => Command::ConfigureIf(Box::new(ConditionalChanges::new(expected, changes.clone()))),
-        None => Command::Configure { changes: changes.clone() },
-    };
     let done = execute(api, session, key, command).await;
     let done = done.map_err(|problem| with_all_references(session, &changes, problem))?;
     let after = api.cluster.view();

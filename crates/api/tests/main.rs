@@ -7,6 +7,7 @@ mod accounting;
 mod adding_people;
 mod backups;
 mod certificates;
+mod changes;
 mod chat;
 mod commerce;
 mod conditional;

@@ -8,10 +8,11 @@ use serde::{Deserialize, Serialize};
 use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::apply_file::ApplyFile;
 use tandem_state::config::diff::{PlanError, plan_packed};
+use tandem_state::config::history::RecordedChange;
 use tandem_state::config::packed::PackedChange;
 use tandem_state::config::{AnyResource, ConfigChange, ReferenceReport, Tenant};
 use tandem_state::emergency::setup;
-use tandem_state::{Command, Reply, State};
+use tandem_state::{Command, Reply, State, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
 use super::Shared;
@@ -25,6 +26,7 @@ use crate::query::{Path, Query};
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
+use crate::views::changes::FieldChange;
 use crate::warnings::report;
 
 /// Maximum encoded size of one command's changes. A larger Raft entry would delay the heartbeats behind it.
@@ -33,6 +35,8 @@ const PART_BYTES: usize = 1024 * 1024;
 const WRITTEN_AT_ONCE: usize = 2_000;
 /// The number of changes that are unpacked together for a check.
 const CHECKED_AT_ONCE: usize = 256;
+/// The most fields whose values a response has.
+const FIELDS_MAX: usize = 1_000;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(dangling), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
@@ -59,6 +63,10 @@ pub(crate) struct AppliedView {
     /// Changes. One line for each change. Empty if the configuration already matches.
     /// Example: `["+ extension acme/101"]`.
     changes: Vec<String>,
+    /// Fields. The old and new values in the resources that exist already, up to 1,000. Omitted if there is none, and
+    /// for a request with an `Idempotency-Key`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    fields: Vec<FieldChange>,
     /// Dry run. The changes were only reported, not made.
     dry_run: bool,
     /// Warnings. One line for each reference that the changes leave without a target. Omitted if there is none.
@@ -132,7 +140,8 @@ pub(crate) async fn apply(
         plan_changes(&file, &view, options.prune).map_err(|problem| paths::locate(problem, &file))
     })
     .await;
-    let ApplyPlan { lines, mut warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
+    let ApplyPlan { lines, mut fields, mut warnings, busy, parts } =
+        planned.map_err(|_| Problem::internal())??;
     let mut of_crms = Vec::new();
     let batches: Vec<&[PackedChange]> = parts.iter().flat_map(|part| part.chunks(CHECKED_AT_ONCE)).collect();
     for batch in batches {
@@ -145,7 +154,12 @@ pub(crate) async fn apply(
     }
     crate::routes::integrations::crm::check_changes(&session.view, &of_crms)?;
     if options.dry_run || (parts.is_empty() && key.is_none()) {
-        return Ok(session.respond(AppliedView { changes: lines, dry_run: options.dry_run, warnings }));
+        return Ok(session.respond(AppliedView {
+            changes: lines,
+            fields,
+            dry_run: options.dry_run,
+            warnings,
+        }));
     }
     if !busy.is_empty() {
         let busy = busy.join(", ");
@@ -160,9 +174,13 @@ pub(crate) async fn apply(
         // Spawned, so that all parts are written even if the client disconnects.
         let written = tokio::spawn(async move { write(&api, &session, parts).await }).await;
         let position = written.map_err(|_| Problem::internal())??;
-        return Ok(JsonResponse::ok(position, AppliedView { changes: lines, dry_run: false, warnings }));
+        return Ok(JsonResponse::ok(
+            position,
+            AppliedView { changes: lines, fields, dry_run: false, warnings },
+        ));
     }
     let keyed = key.is_some();
+    fields.retain(|_| !keyed);
     let changes = parts.first().map(|part| unpack(part)).unwrap_or_default();
     let done = execute(&api, &session, key, Command::Configure { changes }).await?;
     let changes = match done.reply {
@@ -178,12 +196,13 @@ pub(crate) async fn apply(
         | Reply::Ended(_)
         | Reply::Entered(..) => lines,
     };
-    Ok(JsonResponse::ok(done.position, AppliedView { changes, dry_run: false, warnings }))
+    Ok(JsonResponse::ok(done.position, AppliedView { changes, fields, dry_run: false, warnings }))
 }
 
 /// The changes that an apply file would make.
 struct ApplyPlan {
     lines: Vec<String>,
+    fields: Vec<FieldChange>,
     warnings: Vec<String>,
     busy: Vec<String>,
     /// The changes in a valid order, grouped into one part per command.
@@ -234,7 +253,24 @@ fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan
         Err(refusal) if plan.busy.is_empty() => return Err(refusal.into()),
         Err(_) => Vec::new(),
     };
-    Ok(ApplyPlan { lines: plan.lines, warnings, busy: plan.busy, parts })
+    let fields =
+        changes().filter_map(|change| changed_fields(view, &change)).flatten().take(FIELDS_MAX).collect();
+    Ok(ApplyPlan { lines: plan.lines, fields, warnings, busy: plan.busy, parts })
+}
+
+/// `None` unless the change updates a resource.
+fn changed_fields(view: &State, change: &ConfigChange) -> Option<Vec<FieldChange>> {
+    let (ConfigChange::Put { resource, .. }, (tenant, kind, key)) = (change, change.subject()) else {
+        return None;
+    };
+    let owner = if tenant.is_empty() { TenantId::PROVIDER } else { view.tenant_by_name(tenant)?.0 };
+    let (before, mut after) = (view.config().get(kind, owner, key)?, resource.erased().boxed());
+    after.keep_runtime_fields(before);
+    Some(super::changes::fields::of(
+        view,
+        &RecordedChange::between(owner, Some(before), Some(&*after))?,
+        false,
+    ))
 }
 
 /// The active tenants that the file calls staged, as a repeated import does.

@@ -1,6 +1,7 @@
 //! Generic CRUD routes for configuration resources. Each resource type of [`tandem_state::config`] gets the same list,
 //! get, put, patch and delete operations.
 
+mod completion;
 mod conditional;
 mod patch;
 mod rights;
@@ -16,14 +17,12 @@ use tandem_state::commerce::ownership::is_ownable;
 use tandem_state::config::*;
 use tandem_state::{State, TenantId};
 
+use self::completion::complete;
 use self::conditional::expected_version;
 use super::commerce::is_repeated;
 use crate::api::Api;
-use crate::caller_id;
 use crate::change::{JsonRequest, WriteRequest};
-use crate::config_edge::HostEnv;
 use crate::lists::Page;
-use crate::media_file::references;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::resale;
@@ -31,9 +30,10 @@ use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::warnings::{Warned, configure_if};
 
+pub(super) use completion::{check_references, patched};
 pub(crate) use conditional::{edit, if_all_unchanged, if_unchanged, import as import_all, until_settled};
 pub(crate) use patch::MergePatch;
-pub(crate) use rights::{Served, is_read_by_staff};
+pub(crate) use rights::{Served, is_read_by_staff, roles_of};
 pub(super) use row::ResourceRow;
 pub(crate) use table::{ResourceSchema, add_to, schemas};
 
@@ -267,14 +267,16 @@ pub(super) async fn replace(
     if !existing.is_none_or(|existing| is_visible(&session, existing)) {
         return Err(Problem::not_found(format!("no {} {}", kind.noun(), one.key())));
     }
-    if let Some(feature) = known
-        .and_then(|(id, _)| session.view.missing_paid_feature(id, &*one))
-        .filter(|_| session.require_operator().is_err())
-    {
-        let currency = session.tenant(&tenant)?.1.currency.as_str();
-        return Err(missing_feature(&session.view, currency, feature));
-    }
+    check_paid_features(&session, &tenant, &*one)?;
     store(api, &session, idempotency_key, (tenant, one), released).await
+}
+
+fn check_paid_features(session: &Session, tenant: &str, one: &DynResource) -> Result<(), Problem> {
+    let Some((id, config)) = session.view.tenant_by_name(tenant).filter(|_| !session.is_operator()) else {
+        return Ok(());
+    };
+    let missing = session.view.missing_paid_feature(id, one);
+    missing.map_or(Ok(()), |feature| Err(missing_feature(&session.view, &config.currency, feature)))
 }
 
 /// The refusal of a step that the tenant has not paid for. It names an add-on that has the step, if one is on sale.
@@ -298,27 +300,9 @@ pub(super) async fn store(
     let kind = one.kind();
     let known = owner(session, kind, &tenant).ok();
     let existing = known.and_then(|(id, _)| session.view.config().get(kind, id, one.key()));
-    let domain = known.map_or("", |(_, domain)| domain);
-    if let (Some((id, _)), Some(user)) = (known, (&mut *one as &mut dyn std::any::Any).downcast_mut::<User>())
-    {
-        crate::guards::users::set_confirmation(session, id, user);
-    }
     let expected = expected_version(session, kind, idempotency_key.as_ref(), &tenant, one.key())?;
-    one.complete(existing, domain, &HostEnv)?;
-    let mut changes = Vec::from_iter(before);
-    changes.push(ConfigChange::put(tenant.clone(), one.to_any()));
-    if kind == Kind::Tenant
-        && let (Some((id, existing)), Some(domain)) = (known, one.claim())
-        && existing != domain
-    {
-        let devices = session.view.devices_for_domain(id, domain, &HostEnv);
-        changes.extend(devices.into_iter().map(|device| ConfigChange::put(tenant.clone(), device)));
-    }
-    if let Some((id, _)) = known {
-        caller_id::check_changes(session, id, &changes)?;
-    }
-    references::check_changes(api, &session.view, &changes).await?;
-    crate::routes::integrations::crm::check_changes(&session.view, &changes)?;
+    let changes = Vec::from_iter(before.into_iter().chain(complete(session, &tenant, &mut *one)?));
+    check_references(api, session, &changes).await?;
     let done = configure_if(api, session, idempotency_key, expected, changes).await?;
     // The tag is that of this write. The view may already have a later one.
     let one = one.with_stored_defaults(&session.view).unwrap_or(one);
@@ -456,7 +440,7 @@ fn to_json_for(session: &Session, tenant: TenantId, one: &DynResource) -> Value 
 }
 
 /// A resource's fields without its secrets.
-fn public_fields(one: &DynResource) -> Fields {
+pub(super) fn public_fields(one: &DynResource) -> Fields {
     let mut one = one.boxed();
     one.redact();
     let mut fields = one.fields();

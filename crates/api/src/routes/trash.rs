@@ -170,7 +170,7 @@ async fn act(
     execute(api, &session, key, action.into()).await
 }
 
-fn check_role(session: &Session, id: u64, entry: &TrashEntry) -> Result<(), Problem> {
+pub(super) fn check_role(session: &Session, id: u64, entry: &TrashEntry) -> Result<(), Problem> {
     if session.view.trash.items_of(id).next().is_some_and(|item| item.resource.needs_operator()) {
         session.require_operator()?;
     }
@@ -181,7 +181,12 @@ fn check_role(session: &Session, id: u64, entry: &TrashEntry) -> Result<(), Prob
 }
 
 /// The rules of a PUT that depend on who asks.
-async fn check_restore(api: &Api, session: &Session, id: u64, entry: &TrashEntry) -> Result<(), Problem> {
+pub(super) async fn check_restore(
+    api: &Api,
+    session: &Session,
+    id: u64,
+    entry: &TrashEntry,
+) -> Result<(), Problem> {
     let view = &*session.view;
     let resources = || view.trash.items_of(id).map(|item| &item.resource).filter(|one| one.audio().is_none());
     let changes: Vec<ConfigChange> =

@@ -97,6 +97,6 @@ fn label_of(resource: &DeletedResource) -> &str {
 }
 
 /// A resource type as one word in lower case, such as `rate_deck`.
-pub(super) fn kind_name(kind: Kind) -> String {
+pub(crate) fn kind_name(kind: Kind) -> String {
     kind.noun().to_ascii_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "_")
 }

@@ -550,7 +550,7 @@ macro_rules! list {
             pub(crate) const FIRST: Kind = [$(Kind::$type),*][0];
 
             /// All types, in the order of their tables in a snapshot.
-            pub(crate) const ALL: &[Kind] = &[$(Kind::$type),*];
+            pub const ALL: &[Kind] = &[$(Kind::$type),*];
 
             pub fn info(self) -> &'static ResourceType {
                 match self {

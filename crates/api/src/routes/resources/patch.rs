@@ -61,7 +61,7 @@ fn blank_of(stored: &DynResource, domain: &str, name: &str) -> Result<Option<(St
     {
         return Ok(None);
     }
-    let blanks = [json!(""), json!([]), json!({}), json!(false), json!("none")];
+    let blanks = [json!(""), json!([]), json!({}), json!(false), json!(0), json!("none")];
     let is_alike =
         |blank: &&Value| current.as_ref().map(std::mem::discriminant) == Some(std::mem::discriminant(*blank));
     let resets =

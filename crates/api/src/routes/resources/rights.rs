@@ -23,6 +23,15 @@ macro_rules! served {
             const WRITE: UserRole = UserRole::$write;
             const BODY: BodyLimit = BodyLimit::$body;
         })*
+
+        /// The roles that read and write a type. Some fields of a tenant have routes for its administrators.
+        pub(crate) fn roles_of(kind: Kind) -> (UserRole, UserRole) {
+            match kind {
+                $(Kind::$type => (UserRole::$read, UserRole::$write),)*
+                Kind::Tenant => (UserRole::Supervisor, UserRole::TenantAdmin),
+                _ => (UserRole::Operator, UserRole::Operator),
+            }
+        }
     };
 }
 

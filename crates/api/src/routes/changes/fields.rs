@@ -1,0 +1,119 @@
+//! Compares the versions of a resource field by field, and takes a change back.
+
+use serde_json::{Map, Value};
+use tandem_state::config::AnyResource;
+use tandem_state::config::history::RecordedChange;
+use tandem_state::{State, TenantId};
+
+use crate::routes::resources::public_fields;
+use crate::views::changes::FieldChange;
+use crate::views::tenant_name;
+use crate::views::trash::kind_name;
+
+/// The resource before and after the change. A version that does not exist is null.
+pub(super) fn versions(change: &RecordedChange) -> [Value; 2] {
+    let shown = |one: &AnyResource| Value::Object(public_fields(one.erased()));
+    [&change.before, &change.after].map(|one| one.as_deref().map(shown).unwrap_or_default())
+}
+
+fn field<'a>(object: &'a Value, name: &str) -> &'a Value {
+    object.get(name).unwrap_or(&Value::Null)
+}
+
+fn child(path: &str, name: &str) -> String {
+    if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") }
+}
+
+/// The names of the fields, if each value is an object or absent.
+fn names<'a>(values: &[&'a Value]) -> Option<Vec<&'a String>> {
+    let mut seen = std::collections::BTreeSet::new();
+    let all = values.iter().filter_map(|value| value.as_object()).flat_map(Map::keys);
+    let are_objects = values.iter().all(|value| value.is_object() || value.is_null());
+    are_objects.then(|| all.filter(|name| seen.insert(*name)).collect())
+}
+
+/// Some types omit an empty text or `false`, and others state it.
+fn is_same(one: &Value, other: &Value) -> bool {
+    let is_blank = |value: &Value| value.is_null() || *value == "" || *value == false;
+    one == other || (is_blank(one) && is_blank(other))
+}
+
+/// The path and both values of each field that differs. A list is one value.
+pub(super) fn differences(path: &str, before: &Value, after: &Value) -> Vec<(String, Value, Value)> {
+    if is_same(before, after) {
+        return Vec::new();
+    }
+    let inner = |name: &String| differences(&child(path, name), field(before, name), field(after, name));
+    let stated = |own: &Value, other: &Value| {
+        if own.is_null() && other.is_boolean() { false.into() } else { own.clone() }
+    };
+    match names(&[before, after]).filter(|names| !names.is_empty()) {
+        Some(names) => names.into_iter().flat_map(inner).collect(),
+        None => vec![(path.to_owned(), stated(before, after), stated(after, before))],
+    }
+}
+
+/// The value `now` without the change. `conflicts` gets the paths that have changed again since.
+pub(super) fn reverted(path: &str, [before, after, now]: [&Value; 3], conflicts: &mut Vec<String>) -> Value {
+    if is_same(before, after) {
+        return now.clone();
+    } else if is_same(after, now) {
+        return before.clone();
+    }
+    let Some(names) = names(&[before, after, now]) else {
+        conflicts.push(path.to_owned());
+        return now.clone();
+    };
+    let inner = |name: &String| {
+        (
+            name.clone(),
+            reverted(&child(path, name), [before, after, now].map(|one| field(one, name)), conflicts),
+        )
+    };
+    Value::Object(names.into_iter().map(inner).filter(|(_, value)| !value.is_null()).collect())
+}
+
+/// The merge patch (RFC 7396) that makes `wanted` of `now`.
+pub(super) fn patch(now: &Value, wanted: &Value) -> Map<String, Value> {
+    let inner = |name: &String| match (field(now, name), field(wanted, name)) {
+        (now, wanted) if now == wanted => None,
+        (now, wanted) if now.is_object() && wanted.is_object() => {
+            Some((name.clone(), patch(now, wanted).into()))
+        }
+        (_, wanted) => Some((name.clone(), wanted.clone())),
+    };
+    names(&[now, wanted]).into_iter().flatten().filter_map(inner).collect()
+}
+
+/// The rows of a change. `is_limited` hides what limited staff do not see.
+pub(crate) fn of(view: &State, change: &RecordedChange, is_limited: bool) -> Vec<FieldChange> {
+    let [mut before, mut after] = versions(change);
+    let (is_update, mut hidden) = (before.is_object() && after.is_object(), change.secrets.clone());
+    for name in crate::staff::hidden_fields(change.kind).iter().filter(|_| is_limited) {
+        let [old, new] = [&mut before, &mut after].map(|one| one.as_object_mut()?.shift_remove(*name));
+        hidden.extend((is_update && old != new).then(|| (*name).to_owned()));
+    }
+    let titles =
+        [&after, &before].into_iter().flat_map(|one| ["display_name", "name"].map(|name| field(one, name)));
+    let title = titles.filter_map(Value::as_str).find(|title| !title.is_empty() && *title != change.key);
+    let row = |(path, before, after): (String, Value, Value)| FieldChange {
+        tenant: (change.owner != TenantId::PROVIDER).then(|| tenant_name(view, change.owner)),
+        kind: kind_name(change.kind),
+        key: change.key.clone(),
+        display_name: title.map(str::to_owned),
+        path,
+        hidden: before.is_null() && after.is_null(),
+        before,
+        after,
+    };
+    let shown = if is_update {
+        differences("", &before, &after)
+    } else {
+        vec![(String::new(), before.clone(), after.clone())]
+    };
+    shown
+        .into_iter()
+        .chain(hidden.into_iter().map(|name| (name, Value::Null, Value::Null)))
+        .map(row)
+        .collect()
+}
