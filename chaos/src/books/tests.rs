@@ -69,7 +69,9 @@ fn the_books_of_any_year_agree_with_the_model() {
 
 #[test]
 fn a_charge_and_its_full_correction_leave_every_account_at_zero() {
+    // In these, the cents of a share and of a line meet.
     let failures: Vec<_> = chosen_seeds()
+        .chain([985, 1439])
         .filter_map(|seed| Some((seed, simulate_round_trip(seed, Mutant::None).err()?)))
         .collect();
     failures.iter().take(SHOWN_MAX).for_each(|(seed, failure)| println!("# seed {seed}\n{failure}"));

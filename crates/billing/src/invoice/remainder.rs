@@ -230,10 +230,13 @@ impl<'a> Remainder<'a> {
     pub(super) fn parts_of(&self, net: Amount) -> Vec<InvoicePart> {
         let left = parts::sum(self.parts.clone());
         let whole: Money = left.iter().map(|part| part.net).sum();
-        let exact: Vec<Money> = left.iter().map(|part| part.net.share(net.value(), whole)).collect();
+        // The last note clears each part, also where the cents of earlier ones add up to nothing.
+        let (taken, whole) =
+            if net.value() == whole.negated() { (Money(-1), Money(1)) } else { (net.value(), whole) };
+        let exact: Vec<Money> = left.iter().map(|part| part.net.share(taken, whole)).collect();
         let reversed = |(part, own): (InvoicePart, Amount)| InvoicePart {
             net: own.value(),
-            lines: Amount::share(part.lines, (net.value(), whole), 2).value(),
+            lines: Amount::share(part.lines, (taken, whole), 2).value(),
             ..part
         };
         parts::sum(left.into_iter().zip(net.apportion(&exact)).map(reversed).collect())
@@ -265,7 +268,8 @@ impl<'a> Remainder<'a> {
         Ok(chosen)
     }
 
-    /// The tax that each row returns with these lines. The last line of a row takes all that is left of its tax.
+    /// The tax that each row returns with these lines. The last line of a row takes all that is left of its tax, and
+    /// rounding takes no more than that.
     fn taxes_of(&self, chosen: &[(usize, &Line, Amount)]) -> Vec<Amount> {
         let rows = self.original.tax_lines();
         let on_row = |row: usize| chosen.iter().filter(move |(_, line, _)| line.taxes.contains(&row));
@@ -285,13 +289,13 @@ impl<'a> Remainder<'a> {
                 .for_each(|((tax, _), share)| *tax = share);
         }
         for (row, (tax, left)) in taxes.iter_mut().zip(&self.taxes).enumerate() {
-            let mut lines = self.original.lines.iter().zip(self.lines()).enumerate();
-            let is_last = lines.all(|(at, (line, rest))| {
-                !line.taxes.contains(&row)
-                    || rest.value().is_zero()
-                    || chosen.iter().any(|one| (one.0, one.2) == (at, rest))
-            });
-            if on_row(row).next().is_some() && is_last {
+            let lines = self.original.lines.iter().zip(self.lines()).enumerate();
+            let taken = |at| chosen.iter().filter(|one| one.0 == at).map(|one| one.2.value()).sum();
+            let own = lines.filter(|(_, (line, _))| line.taxes.contains(&row));
+            let rests = Vec::from_iter(own.map(|(at, (_, rest))| rest.value().minus(taken(at))));
+            let is_last = rests.iter().all(|rest| rest.is_zero());
+            let is_beyond = tax.value() > *left && rests.iter().all(|rest| *rest >= Money(0));
+            if on_row(row).next().is_some() && (is_last || is_beyond) {
                 *tax = self.rounded(*left);
             }
         }
