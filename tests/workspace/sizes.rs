@@ -44,15 +44,26 @@ fn call_has_at_most_25_fields_and_150_methods() {
 
 /// A feature can write the open fields of a leg and of its parts, so those have a bound too (decision 0087).
 #[test]
-fn a_leg_has_at_most_26_fields_and_its_parts_keep_theirs_private() {
+fn a_leg_has_at_most_23_fields_and_its_parts_keep_theirs_private() {
     let open = |head: &str| {
         let fields = members("crates/switching/src", head);
         assert!(!fields.is_empty(), "{head}");
         fields.iter().filter(|field| field.starts_with("pub")).count()
     };
     let fields = open("pub struct Leg {");
-    assert!(fields <= 26, "{fields} fields");
-    for part in ["Acks", "LegParty", "OwnInvite", "OwnSdp", "PeerPath", "PeerSdp", "Refresh", "Route"] {
+    assert!(fields <= 23, "{fields} fields");
+    for part in [
+        "Acks",
+        "LegDialog",
+        "LegParty",
+        "OwnInvite",
+        "OwnSdp",
+        "PartyControl",
+        "PeerPath",
+        "PeerSdp",
+        "Refresh",
+        "Route",
+    ] {
         assert_eq!(open(&format!("pub(in crate::call) struct {part} {{")), 0, "{part}");
     }
 }

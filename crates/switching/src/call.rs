@@ -225,7 +225,7 @@ impl Call {
         }
         self.legs.info.start.shift_times(by_ms);
         self.attempts.all_mut().for_each(|attempt| attempt.shift_times(by_ms));
-        self.legs.all_mut().for_each(|leg| leg.answered.shift_times(by_ms));
+        self.legs.all_mut().for_each(|leg| leg.dialog.shift_times(by_ms));
     }
 
     /// Carries out what the parts have asked for. The resulting outputs take the place of each request.

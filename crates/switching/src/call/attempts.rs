@@ -8,7 +8,7 @@ use tandem_state::{Attempt, AttemptEnd, Cause, ClusterTime, LegDirection, LegId,
 use super::charging::Credit;
 use super::copy_on_write::CopyOnWrite;
 use super::flow::UNNUMBERED;
-use super::leg::{Leg, Stage};
+use super::leg::Leg;
 use super::legs::Legs;
 use crate::machine::Now;
 use crate::refusal;
@@ -67,7 +67,7 @@ impl Attempts {
     /// Ends the attempt of a carrier's leg that has left the call. Another leg may have reached the same number.
     pub(super) fn end_of_carrier_leg(&mut self, legs: &Legs, now: Now, id: LegId) {
         let leg = legs.find_leg(id).filter(|leg| leg.is_trunk() && leg.direction == LegDirection::Out);
-        let Some((leg, answered)) = leg.and_then(|leg| Some((leg, leg.answered?))) else { return };
+        let Some((leg, answered)) = leg.and_then(|leg| Some((leg, leg.dialog.answered()?))) else { return };
         let attempts = self.others.iter_mut().chain([&mut *self.current]);
         let own = attempts.filter(|attempt| attempt.to.number == leg.reached_number());
         let distance =
@@ -181,7 +181,7 @@ impl Attempts {
     /// Ends the answered attempts whose party matches. A charged attempt stays open while its trunk leg is up, whatever
     /// that leg is bridged to, because the carrier bills until then.
     pub(super) fn end_answered(&mut self, legs: &Legs, at: ClusterTime, is_match: impl Fn(&Party) -> bool) {
-        let outside = legs.all().filter(|leg| leg.is_trunk() && leg.stage == Stage::Confirmed);
+        let outside = legs.all().filter(|leg| leg.is_trunk() && leg.dialog.is_confirmed());
         let outside: Vec<String> = outside.map(|leg| leg.reached_number().to_owned()).collect();
         let is_charged = |attempt: &Attempt| attempt.charge.is_some() && outside.contains(&attempt.to.number);
         let all = self.others.iter_mut().chain([&mut *self.current]);
@@ -294,7 +294,7 @@ impl Attempts {
 
     /// Makes a call flow the current attempt. An unanswered caller is answered when the flow first plays something.
     pub(in crate::call) fn begin_flow(&mut self, legs: &Legs, now: Now, to: Party) {
-        let was_answered = legs.caller.stage == Stage::Confirmed;
+        let was_answered = legs.caller.dialog.is_confirmed();
         let (number, answer) =
             if was_answered { (self.next_number(), Some(now.cluster)) } else { (UNNUMBERED, None) };
         let (start, trunk) = (now.cluster, self.inbound_trunk(legs));

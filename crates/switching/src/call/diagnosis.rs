@@ -140,7 +140,8 @@ impl Diagnosis {
         if !has_failed && !has_ended_with(&attempts.current, Cause::MediaNotAcceptable) {
             return None;
         }
-        let has_answered = |leg: &&Leg| leg.party.number == attempt.to.number && leg.answered.is_some();
+        let has_answered =
+            |leg: &&Leg| leg.party.number == attempt.to.number && leg.dialog.answered().is_some();
         let mut answers = legs.callees.iter().filter(has_answered);
         let answer = answers.find_map(|leg| Some(leg.locate(offers::of_answer(leg)?, true)));
         if answer.is_some() || !has_failed {

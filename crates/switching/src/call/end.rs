@@ -32,8 +32,7 @@ impl Legs {
     /// Whether a successor would ring again for a call that has had no media. Its end is then proposed together with
     /// the caller's final response, without a wait for statistics: no re-INVITE would show that the caller is gone.
     fn would_ring_again(&self) -> bool {
-        let is_ringing = matches!(self.phase, Phase::Dialling { .. })
-            && matches!(self.caller.stage, Stage::Invited { .. });
+        let is_ringing = matches!(self.phase, Phase::Dialling { .. }) && self.caller.dialog.is_invited();
         let has_had_media = self.callees.iter().any(|leg| leg.media.remote.is_known());
         is_ringing && self.info.replicates_invite && self.creation == Creation::Created && !has_had_media
     }
@@ -98,16 +97,16 @@ impl Call {
                 Cause::Declined,
             );
         }
-        if matches!(leg.stage, Stage::ByeAfterAck { .. } | Stage::Over) {
+        if matches!(leg.dialog.stage(), Stage::ByeAfterAck { .. } | Stage::Over) {
             // The BYE crossed ours, so it ends only this leg.
             self.legs.respond_without_body(id, key, message, 200, None);
             self.legs.terminate_leg(id);
             return self.legs.complete_if_done();
         }
-        let cause = match leg.stage {
+        let cause = match *leg.dialog.stage() {
             Stage::Invited { .. } => Cause::Cancelled,
             // A callee must not send BYE on an early dialog (section 15).
-            Stage::Inviting { .. } | Stage::Cancelling { .. } => {
+            Stage::New | Stage::Inviting { .. } | Stage::Cancelling { .. } => {
                 return self.legs.respond_without_body(id, key, message, 481, None);
             }
             Stage::Confirmed if is_caller => Cause::NormalClearing,
@@ -136,7 +135,7 @@ impl Call {
         let is_end_urgent = self.legs.would_ring_again();
         let refusal = self.flow.position().and_then(FlowPosition::refused_with);
         let cause = refusal.unwrap_or(cause);
-        if refusal.is_some() || matches!(self.legs.caller.stage, Stage::Invited { .. }) {
+        if refusal.is_some() || self.legs.caller.dialog.is_invited() {
             // The caller has received no 200, or only one for the refusal's prompt, so the call counts as unanswered.
             self.attempts.undo_answer();
         }

@@ -33,8 +33,8 @@ use tandem_state::{CallId, Cause, LegId, LegRecord, NodeId, Party};
 
 use super::features::confirmation::name_recording_id;
 use super::features::monitoring::monitoring_conference;
+use super::leg::Leg;
 use super::leg::SignallingPath;
-use super::leg::{Leg, Stage};
 use super::legs::Legs;
 use super::{Call, CheckpointState, Creation, Effect, Output, Phase};
 use crate::features::Request;
@@ -427,7 +427,7 @@ impl Call {
                 self.on_transfer_failed(now, cause.unwrap_or(Cause::NoAnswer));
             }
             // An answered caller gets no SIP status, so a prompt must tell of the failure.
-            Some(FlowOutput::End(cause)) if self.legs.caller.stage == Stage::Confirmed => {
+            Some(FlowOutput::End(cause)) if self.legs.caller.dialog.is_confirmed() => {
                 let has_failed =
                     cause.is_some() && self.flow.position().is_some_and(FlowPosition::only_dials);
                 match FlowPosition::announcement("not-available").filter(|_| has_failed) {

@@ -1,6 +1,8 @@
 //! A call leg: one SIP dialog with a phone or a trunk, and its media state.
 
 mod acks;
+mod control;
+mod dialog;
 mod invite;
 mod own_sdp;
 mod party;
@@ -9,22 +11,22 @@ mod peer_sdp;
 mod refresh;
 mod route;
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use tandem_sip::dialog::{Dialog, DialogError};
 use tandem_sip::message::Message;
-use tandem_sip::transaction::ServerKey;
-use tandem_state::{Cause, ClusterTime, LegDirection, LegId, Party};
+use tandem_sip::method::Method;
+use tandem_state::{Cause, LegDirection, LegId, LegRecord, NodeId, Party};
 
-use super::copy_on_write::CopyOnWrite;
 use super::features::confirmation::AnswerConfirmation;
 use super::media::LegMedia;
 use super::media::timeout::MediaPing;
 use super::setup::CSEQ_BLOCK;
 use super::signalling::abandoned_invite::AbandonedInvite;
-use super::signalling::messages::name_addr;
+use super::signalling::messages::reason;
 use super::signalling::session_timer::SessionTimers;
-use super::{Output, Settings};
+use super::{EndId, Output, Settings};
 use crate::endpoint::Request;
 use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
@@ -32,9 +34,12 @@ use crate::routing::trunks::TrunkLine;
 use crate::routing::{Target, caller_id};
 
 pub(super) use acks::{AckTimer, Origin};
+pub(super) use control::PartyControl;
+use dialog::LegDialog;
+pub(super) use dialog::Stage;
 pub(super) use own_sdp::OwnSdp;
-pub(super) use party::LegParty;
-pub(super) use path::PeerPath;
+use party::LegParty;
+use path::PeerPath;
 pub use path::SignallingPath;
 pub(super) use peer_sdp::PeerSdp;
 pub(super) use refresh::{RETRY_MS, Refresh};
@@ -54,18 +59,13 @@ pub struct Leg {
     pub(super) push: Option<super::signalling::push::PushWait>,
     /// Our earlier INVITEs that were abandoned for another target.
     pub(super) abandoned_invites: Vec<AbandonedInvite>,
-    /// The cause in our BYE, kept until the final response if a carrier may challenge it or a connection may lose it.
-    pub(super) pending_bye: Option<Cause>,
     pub(super) invite: invite::OwnInvite,
     pub(super) refresh: Refresh,
     /// Set if the next re-INVITE switches between audio and T.38.
     pub(super) switchover: Option<Box<super::flow::fax::Switchover>>,
-    pub(super) dialog: CopyOnWrite<Dialog>,
-    pub(super) stage: Stage,
+    pub(super) dialog: LegDialog,
     pub(super) media: LegMedia,
-    /// The effects of call control and of a handover.
-    pub(super) control: tandem_state::calls::LegControl,
-    pub(super) answered: Option<ClusterTime>,
+    pub(super) control: PartyControl,
     pub(super) acks: acks::Acks,
     /// The cause with which our INVITE failed.
     pub(super) failed: Option<Cause>,
@@ -82,39 +82,14 @@ pub struct Leg {
     pub(super) pending_ping: Option<MediaPing>,
 }
 
-/// The state of a leg's dialog.
-#[derive(Debug, Clone, PartialEq)]
-pub(super) enum Stage {
-    /// The peer's INVITE has no final response yet.
-    Invited {
-        key: ServerKey,
-        invite: Message,
-    },
-    /// Our INVITE has no final response yet. CANCEL may be sent only after a provisional response (section 9.1).
-    Inviting {
-        provisional: bool,
-        cancel: Option<Cause>,
-    },
-    /// We sent CANCEL, and wait for the INVITE's final response, which may be a 2xx that crossed it.
-    Cancelling {
-        cause: Cause,
-    },
-    Confirmed,
-    /// BYE will be sent once the ACK for our 2xx arrives (section 15).
-    ByeAfterAck {
-        cause: Cause,
-    },
-    Over,
-}
-
 impl Leg {
-    pub(super) fn new(
+    fn new(
         id: LegId,
         direction: LegDirection,
         party: Party,
         path: PeerPath,
         route: Route,
-        dialog: Dialog,
+        dialog: LegDialog,
         media: LegMedia,
     ) -> Leg {
         Leg {
@@ -126,15 +101,12 @@ impl Leg {
             route,
             push: None,
             abandoned_invites: Vec::new(),
-            pending_bye: None,
             invite: Default::default(),
             refresh: Default::default(),
             switchover: None,
-            dialog: dialog.into(),
-            stage: Stage::Over,
+            dialog,
             media,
-            control: Default::default(),
-            answered: None,
+            control: PartyControl::new(None),
             acks: Default::default(),
             failed: None,
             confirmation: Default::default(),
@@ -159,12 +131,33 @@ impl Leg {
     ) -> Result<Leg, DialogError> {
         let dialog = Dialog { local_cseq: CSEQ_BLOCK, ..Dialog::uas(&invite, &id.to_string())? };
         let path = PeerPath::new(request_flow(&flow, &invite, &dialog.remote_target), sent_by);
+        let dialog = LegDialog::new(dialog, Stage::Invited { key, invite: invite.clone() });
         let mut leg = Leg::new(id, LegDirection::In, party, path, route, dialog, media);
         leg.party.withhold_if(caller_id::requests_privacy(&invite));
         leg.read_capabilities(&invite);
         leg.take_first_offer(&invite, settings);
-        leg.stage = Stage::Invited { key, invite };
         Ok(leg)
+    }
+
+    /// A leg that is to send its INVITE to `target`.
+    pub(super) fn calling(id: LegId, party: Party, target: &Target, dialog: Dialog, media: LegMedia) -> Leg {
+        let path = PeerPath::new(target.flow.clone(), String::new());
+        let dialog = LegDialog::new(dialog, Stage::New);
+        let mut leg = Leg::new(id, LegDirection::Out, party, path, Route::to(target), dialog, media);
+        leg.address(target);
+        leg
+    }
+
+    /// Rebuilds a leg from its record, with the SDP versions of this call epoch.
+    pub(super) fn restored(record: LegRecord, route: Route, end: (EndId, SocketAddr), epoch: u32) -> Leg {
+        let media = LegMedia::restored(record.media, record.held, end, epoch.into());
+        let path = PeerPath::new(record.flow, String::new());
+        let dialog = LegDialog::restored(record.dialog, record.answered);
+        Leg {
+            party: LegParty::new(record.party.clone(), record.user_agent),
+            control: PartyControl::new(record.control),
+            ..Leg::new(record.id, record.direction, record.party, path, route, dialog, media)
+        }
     }
 
     /// Notes the methods that the peer allows, and a phone's product name for the CDR.
@@ -177,11 +170,36 @@ impl Leg {
 
     /// Confirms the peer's INVITE, unless no 200 can be built. Returns the 200, which is retransmitted until its ACK.
     pub(super) fn accept(&mut self, now: Now) -> Option<Output> {
-        let Stage::Invited { key, invite } = &self.stage else { return None };
+        let Stage::Invited { key, invite } = self.dialog.stage() else { return None };
         let (key, message) = (key.clone(), self.response(invite, 200, None, self.media.local.text())?);
-        (self.stage, self.answered) = (Stage::Confirmed, Some(now.cluster));
+        self.dialog.accept(now.cluster);
         self.acks.wait(now.steady_ms, key.clone(), message.clone(), Origin::ThisOwner);
         Some(Output::Respond { key, message })
+    }
+
+    /// Takes the first 2xx to our INVITE, which is then owed its ACK.
+    pub(super) fn confirm(&mut self, now: Now, answer: &Message) {
+        if self.dialog.confirm(now.cluster, &self.invite, answer) {
+            self.acks.owe(self.invite.cseq());
+            self.connected.end_early_dialog();
+            self.read_capabilities(answer);
+        }
+    }
+
+    /// Builds the BYE that the node `owner` sends. It ends the leg whatever the response is.
+    pub(super) fn bye(&mut self, cause: Cause, owner: NodeId) -> Option<Message> {
+        let (bye, flow) = (self.request(&Method::Bye, None, Some(&reason(cause))), self.path.flow());
+        let may_repeat = self.is_trunk() || (flow.is_connection() && flow.node != owner);
+        self.dialog.end((may_repeat && bye.is_some()).then_some(cause));
+        self.terminate();
+        bye
+    }
+
+    /// Ends the leg without a message, and stops its retransmissions.
+    pub(super) fn terminate(&mut self) {
+        self.dialog.end(self.dialog.pending_bye());
+        self.acks.stop_waiting();
+        self.refresh.cancel();
     }
 
     /// Set if the peer is a carrier.
@@ -214,14 +232,14 @@ impl Leg {
     }
 
     pub(super) fn is_over(&self) -> bool {
-        self.stage == Stage::Over
+        matches!(self.dialog.stage(), Stage::New | Stage::Over)
     }
 
     /// Whether our CANCEL or BYE is still to be sent or answered.
     pub(super) fn is_being_released(&self) -> bool {
-        self.pending_bye.is_some()
+        self.dialog.pending_bye().is_some()
             || matches!(
-                self.stage,
+                self.dialog.stage(),
                 Stage::Cancelling { .. }
                     | Stage::ByeAfterAck { .. }
                     | Stage::Inviting { cancel: Some(_), .. }
@@ -242,11 +260,10 @@ impl Leg {
     /// Sends the next INVITE to this target. For a carrier, From and To get the format that it expects.
     pub(super) fn address(&mut self, target: &Target) {
         self.path.turn_to(target.flow.clone(), target.sent_by.clone());
-        (self.dialog.route_set, self.dialog.remote_target) = (target.path.clone(), target.contact.clone());
+        self.dialog.route_to(target);
         if let Some(line) = &target.trunk_line {
-            self.dialog.local =
-                name_addr(&line.caller_id.caller.name, &line.caller_id.caller.uri, Some(self.id));
-            self.dialog.remote = name_addr("", &line.called, None);
+            let caller = &line.caller_id.caller;
+            self.dialog.present(self.id, &caller.name, &caller.uri, Some(&line.called));
             self.session.offer();
         }
     }
@@ -275,16 +292,12 @@ impl Leg {
 
     /// Whether the leg can still win the call: it is ringing or waits for answer confirmation.
     pub(super) fn is_open_attempt(&self) -> bool {
-        self.may_answer() || self.awaits_confirmation()
+        self.dialog.may_answer() || self.awaits_confirmation()
     }
 
     /// Our INVITE, as long as the peer may answer it.
     pub(super) fn pending_invite(&self) -> Option<&Message> {
-        self.invite.message().filter(|_| self.may_answer())
-    }
-
-    fn may_answer(&self) -> bool {
-        matches!(self.stage, Stage::Inviting { cancel: None, .. })
+        self.invite.message().filter(|_| self.dialog.may_answer())
     }
 
     /// Whether the response deadline applies: our INVITE has had no response, a carrier has sent only 100 Trying and
@@ -292,7 +305,7 @@ impl Leg {
     pub(super) fn awaits_response(&self) -> bool {
         let has_other_route =
             self.is_trunk() && !self.route.fallbacks().is_empty() && !self.invite.is_ringing();
-        matches!(self.stage, Stage::Inviting { provisional: false, cancel: None, .. })
-            || ((has_other_route || self.route.is_replacing_at_phone()) && self.may_answer())
+        matches!(self.dialog.stage(), Stage::Inviting { provisional: false, cancel: None, .. })
+            || ((has_other_route || self.route.is_replacing_at_phone()) && self.dialog.may_answer())
     }
 }

@@ -17,7 +17,6 @@ use super::failover::invites::HeldInvites;
 use super::media::extra_streams::SpareEnds;
 use super::signalling::carrier_rejection::CarrierRejection;
 use super::{Creation, Leg, Output, Phase, Settings};
-use crate::call::leg::Stage;
 use crate::call::{Effect, Ringing};
 use crate::machine::Now;
 
@@ -182,7 +181,7 @@ impl Legs {
     /// Whether the caller is answered and in a call flow.
     pub(super) fn is_in_flow(&self) -> bool {
         let is_answered = matches!(self.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
-        is_answered && self.caller.stage == Stage::Confirmed
+        is_answered && self.caller.dialog.is_confirmed()
     }
 
     /// Whether the caller is answered, by a phone or by Tandem.
@@ -202,11 +201,11 @@ impl Legs {
 
     /// The legs that are confirmed or ringing.
     pub(in crate::call) fn legs_in_use(&self) -> impl Iterator<Item = &Leg> {
-        self.all().filter(|leg| matches!(leg.stage, Stage::Confirmed | Stage::Inviting { cancel: None, .. }))
+        self.all().filter(|leg| leg.dialog.is_confirmed() || leg.dialog.may_answer())
     }
 
     pub(in crate::call) fn confirmed_legs(&self) -> impl Iterator<Item = &Leg> {
-        self.all().filter(|leg| leg.stage == Stage::Confirmed)
+        self.all().filter(|leg| leg.dialog.is_confirmed())
     }
 
     pub(in crate::call) fn wait_for_targets(&mut self, now: Now, ring_ms: u64) {
@@ -223,7 +222,7 @@ impl Legs {
 
     /// Drops the legs that have ended, and returns their media ends for reuse.
     pub(in crate::call) fn free_ends(&mut self) -> Vec<(EndId, SocketAddr)> {
-        let is_done = |leg: &mut Leg| leg.is_over() && leg.pending_bye.is_none();
+        let is_done = |leg: &mut Leg| leg.is_over() && leg.dialog.pending_bye().is_none();
         let done: Vec<Leg> = self.callees.extract_if(.., is_done).collect();
         for leg in &done {
             self.discarded_legs.push(leg.id);

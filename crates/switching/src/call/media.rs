@@ -115,7 +115,7 @@ impl Leg {
         let waits = |line: &Media| {
             line.own_direction().is_some_and(|media_direction| media_direction != Direction::SendRecv)
         };
-        if self.stage != Stage::Confirmed || !sdp.media.iter().any(waits) {
+        if !self.dialog.is_confirmed() || !sdp.media.iter().any(waits) {
             return Some(raw_sdp);
         }
         let mut sdp = sdp.clone();
@@ -217,7 +217,7 @@ impl Leg {
             let codecs = self.media.remote.parsed()?.audio()?.codecs();
             Some(Preference::Theirs.choose(&codecs)?.label())
         };
-        let codec = if self.stage == Stage::Confirmed { self.negotiated_codec() } else { offered() };
+        let codec = if self.dialog.is_confirmed() { self.negotiated_codec() } else { offered() };
         Preference::like(&codec.unwrap_or_default())
     }
 
@@ -491,7 +491,7 @@ impl Legs {
 
     /// Stores the codec that an SDP answer selected, on both legs.
     pub(super) fn store_codecs(&mut self) {
-        let codec = match self.caller.stage {
+        let codec = match self.caller.dialog.stage() {
             Stage::Invited { .. } if !self.caller.media.remote.is_known() => None,
             _ => self.caller.negotiated_codec(),
         };

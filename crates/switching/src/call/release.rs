@@ -1,7 +1,6 @@
 //! Releases a leg with BYE, CANCEL or a final response.
 
 use tandem_sip::message::Message;
-use tandem_sip::method::Method;
 use tandem_state::{CallDirection, Cause, LegId, NodeEpoch};
 
 use super::attempts::Attempts;
@@ -28,7 +27,7 @@ impl Legs {
             self.held_invites.pause_after_on_net_leg(now);
         }
         let Some(leg) = self.leg_mut(id) else { return };
-        match leg.stage.clone() {
+        match leg.dialog.stage().clone() {
             Stage::Invited { key, invite } => {
                 // That a forward's target does not exist must not tell a carrier that the DID does not.
                 let hides_target = direction == CallDirection::Inbound
@@ -55,53 +54,40 @@ impl Legs {
                 }
                 self.terminate_leg(id);
             }
-            Stage::Inviting { provisional: false, .. } => {
-                leg.stage = Stage::Inviting { provisional: false, cancel: Some(cause) };
-            }
             Stage::Inviting { .. } => self.send_cancel(id, cause),
-            Stage::Confirmed if leg.acks.is_required() => leg.stage = Stage::ByeAfterAck { cause },
+            Stage::Confirmed if leg.acks.is_required() => leg.dialog.defer_bye(cause),
             Stage::Confirmed => {
                 if leg.acks.owed().is_some() {
                     self.send_ack(id, None);
                 }
                 self.send_bye(id, cause);
             }
-            Stage::Cancelling { .. } | Stage::ByeAfterAck { .. } | Stage::Over => {}
+            Stage::New | Stage::Cancelling { .. } | Stage::ByeAfterAck { .. } | Stage::Over => {}
         }
     }
 
-    /// Sends CANCEL. The target must have sent a provisional response (section 9.1).
+    /// Sends CANCEL, at once or after the target's first provisional response (section 9.1).
     pub(super) fn send_cancel(&mut self, id: LegId, cause: Cause) {
-        let Some(leg) = self.leg_mut(id).filter(|leg| matches!(leg.stage, Stage::Inviting { .. })) else {
-            return;
-        };
-        let Some(message) = leg.invite.cancel(cause) else { return };
-        leg.stage = Stage::Cancelling { cause };
-        self.send(id, Some(message));
+        let cancel = self.leg_mut(id).and_then(|leg| leg.dialog.cancel(&leg.invite, cause));
+        self.send(id, cancel);
     }
 
-    /// Sends BYE, which ends the leg whatever the response is.
     pub(super) fn send_bye(&mut self, id: LegId, cause: Cause) {
         let node = self.info.node;
-        let Some(leg) = self.leg_mut(id) else { return };
-        let reason = super::signalling::messages::reason(cause);
-        let message = leg.request(&Method::Bye, None, Some(&reason));
-        let flow = leg.path.flow();
-        let may_repeat = leg.is_trunk() || (flow.is_connection() && flow.node != node);
-        leg.pending_bye = (may_repeat && message.is_some()).then_some(cause);
-        self.send(id, message);
-        self.terminate_leg(id);
+        let bye = self.leg_mut(id).and_then(|leg| leg.bye(cause, node));
+        self.send(id, bye);
     }
 
     /// Repeats a CANCEL or a BYE that may be lost with its flow's node. The phone would go on ringing or talking.
     pub(super) fn repeat_release(&mut self, id: LegId, paths: Vec<SignallingPath>) {
         let Some(leg) = self.leg_mut(id).filter(|_| !paths.is_empty()) else { return };
         leg.path.replace(paths);
-        if let Some(cause) = leg.pending_bye {
+        if let Some(cause) = leg.dialog.pending_bye() {
             self.send_bye(id, cause);
             return self.complete_if_done();
         }
-        let (Stage::Cancelling { cause } | Stage::Inviting { cancel: Some(cause), .. }) = leg.stage else {
+        let (Stage::Cancelling { cause } | Stage::Inviting { cancel: Some(cause), .. }) = *leg.dialog.stage()
+        else {
             return;
         };
         let cancel = leg.invite.cancel(cause);
@@ -114,32 +100,25 @@ impl Legs {
         else {
             return;
         };
-        let Some(cause) = leg.pending_bye else { return };
+        let Some(cause) = leg.dialog.pending_bye() else { return };
         if leg.route.accept_challenge(message) { self.send_bye(id, cause) } else { self.on_bye_completed(id) }
     }
 
     pub(super) fn on_bye_completed(&mut self, id: LegId) {
-        if self.leg_mut(id).and_then(|leg| leg.pending_bye.take()).is_some() {
+        if self.leg_mut(id).is_some_and(|leg| leg.dialog.settle_bye()) {
             self.complete_if_done();
         }
     }
 
     pub(super) fn terminate_leg(&mut self, id: LegId) {
-        let Some(leg) = self.leg_mut(id) else { return };
-        if leg.is_over() {
-            return;
-        }
-        leg.stage = Stage::Over;
-        leg.acks.stop_waiting();
-        leg.refresh.cancel();
+        self.leg_mut(id).into_iter().for_each(super::Leg::terminate);
     }
 
     /// Terminates all legs without signalling. Their transactions ended with the lease, so no response will arrive.
     pub(super) fn terminate_all_legs(&mut self) {
-        let ids: Vec<LegId> = self.leg_ids().collect();
-        for id in ids {
-            self.terminate_leg(id);
-            self.leg_mut(id).into_iter().for_each(|leg| leg.pending_bye = None);
+        for leg in self.all_mut() {
+            leg.terminate();
+            leg.dialog.settle_bye();
         }
     }
 
@@ -169,6 +148,6 @@ impl Legs {
     }
 
     fn all_legs_terminated(&self) -> bool {
-        self.all().all(|leg| leg.is_over() && leg.pending_bye.is_none())
+        self.all().all(|leg| leg.is_over() && leg.dialog.pending_bye().is_none())
     }
 }

@@ -12,14 +12,14 @@ use tandem_sip::name_addr::NameAddr;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::calls::Timeline;
 use tandem_state::{
-    Attempt, CallDirection, CallEpoch, CallId, Cause, Flow, InteractionId, LegDirection, LegId, LegRecord,
-    NodeEpoch, NodeId, Party, StepKind, TenantId,
+    Attempt, CallDirection, CallEpoch, CallId, Cause, Flow, InteractionId, LegId, LegRecord, NodeEpoch,
+    NodeId, Party, StepKind, TenantId,
 };
 
 use super::attempts::Attempts;
 use super::flow::position::FlowPosition;
 use super::flow::{FlowRunner, UNNUMBERED};
-use super::leg::{Leg, PeerPath, Route, SignallingPath};
+use super::leg::{Leg, Route, SignallingPath};
 use super::legs::{CallInfo, Legs};
 use super::media::LegMedia;
 use super::signalling::connected_line::ConnectedLine;
@@ -299,7 +299,7 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     let route = Route::inbound(setup.trunk_line.clone(), setup.wants_srtp);
     let media = LegMedia::new(*id, EndId(0), setup.media);
     let mut leg = Leg::invited(*id, from.clone(), request, sent_by.clone(), route, media, settings)?;
-    leg.control.label.clone_from(&setup.label);
+    leg.control.arrive_with(setup.label.clone());
     leg.path.set_teams(setup.teams.clone());
     leg.set_takes_tones(setup.takes_tones);
     if is_small_and_direct(&setup.invite, &leg.dialog) {
@@ -330,9 +330,7 @@ pub(super) fn callee_leg(caller_identity: &Identity, domain: &str, to: &Party, s
         local_cseq: CSEQ_BLOCK,
         remote_cseq: None,
     };
-    let (path, media) = (PeerPath::new(target.flow.clone(), String::new()), LegMedia::new(*id, *end, *media));
-    let mut leg = Leg::new(*id, LegDirection::Out, to.clone(), path, Route::to(target), dialog, media);
-    leg.address(target);
+    let mut leg = Leg::calling(*id, to.clone(), target, dialog, LegMedia::new(*id, *end, *media));
     if target.is_pbx {
         leg.session.offer();
     }
@@ -348,7 +346,7 @@ impl Leg {
     /// Moves the CSeq and SDP version to the blocks of this call epoch. A request with a CSeq of another block counts
     /// as a previous owner's and is not sent.
     pub(super) fn use_epoch_blocks(&mut self, epoch: CallEpoch) {
-        self.dialog.local_cseq = u32::try_from(epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
+        self.dialog.use_epoch(epoch);
         self.media.local.use_epoch(epoch.0);
     }
 }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use tandem_state::bounds::INVITE_MAX;
 use tandem_state::calls::Trail;
 use tandem_state::{
-    BridgeRole, CallChange, CallEvent, CallPhase, Cause, Command, DialogRecord, Invite, LegDirection, LegId,
-    LegRecord, NewCall, Program, ProgramStep, RefusedCall, StepKind,
+    BridgeRole, CallChange, CallEvent, CallPhase, Cause, Command, Invite, LegDirection, LegId, LegRecord,
+    NewCall, Program, ProgramStep, RefusedCall, StepKind,
 };
 
 use crate::call::attempts::Attempts;
@@ -101,7 +101,7 @@ impl CallRecord<'_> {
     }
 
     fn replicated_invite(&self) -> Option<Invite> {
-        let Stage::Invited { invite, .. } = &self.legs.caller.stage else { return None };
+        let Stage::Invited { invite, .. } = self.legs.caller.dialog.stage() else { return None };
         let bytes = invite.bytes();
         (self.legs.info.replicates_invite && bytes.len() <= INVITE_MAX).then(|| Invite::from(bytes.as_ref()))
     }
@@ -165,7 +165,7 @@ impl CallRecord<'_> {
             // The transferor's leg stays, because a successor has to signal to it too.
             let is_leaving = self.transfers.is_transferor(leg.id) || self.mobility.has_left(leg.id);
             let is_handover_target = leg.control.is_handover_target && leg.is_open_attempt();
-            let waits = (is_leaving && leg.stage == Stage::Confirmed) || is_handover_target;
+            let waits = (is_leaving && leg.dialog.is_confirmed()) || is_handover_target;
             Some(leg.id) != winner && (winner.is_some() || !leg.is_open_attempt()) && !waits
         };
         let others = self.legs.callees.iter().filter(has_lost).map(|leg| leg.id);
@@ -226,10 +226,6 @@ impl CallRecord<'_> {
     }
 
     fn leg_record(&self, leg: &Leg) -> LegRecord {
-        let dialog = &leg.dialog;
-        // A successor's CANCEL needs the CSeq of the INVITE, not that of a PRACK.
-        let is_inviting = matches!(leg.stage, Stage::Inviting { .. });
-        let local_cseq = if is_inviting { leg.invite.cseq() } else { dialog.local_cseq };
         LegRecord {
             id: leg.id,
             call: self.legs.info.id,
@@ -237,19 +233,10 @@ impl CallRecord<'_> {
             party: leg.party.to_party(),
             flow: leg.path.flow().clone(),
             held: leg.holds(),
-            control: (leg.control != Default::default()).then(|| Box::new(leg.control.clone())),
-            answered: leg.answered,
+            control: leg.control.record(),
+            answered: leg.dialog.answered(),
             user_agent: leg.party.user_agent().to_owned(),
-            dialog: DialogRecord {
-                call_id: dialog.call_id.to_string(),
-                local: dialog.local.to_string(),
-                remote: dialog.remote.to_string(),
-                contact: leg.contact(),
-                route_set: dialog.route_set.iter().map(ToString::to_string).collect(),
-                remote_target: dialog.remote_target.to_string(),
-                local_cseq,
-                remote_cseq: dialog.remote_cseq.unwrap_or_default(),
-            },
+            dialog: leg.dialog.record(leg.contact(), &leg.invite),
             media: leg.media.record(leg.is_open_attempt()),
             trunk: leg.trunk().map(|line| line.trunk.clone()).unwrap_or_default(),
         }

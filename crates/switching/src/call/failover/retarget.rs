@@ -121,7 +121,7 @@ impl OfferAnswer {
         if !(legs.is_held() || legs.is_in_flow()) || !legs.legs_awaiting_refresh().any(is_unresponsive) {
             return;
         }
-        if legs.all().all(|leg| leg.stage != Stage::Confirmed || is_gone(leg)) {
+        if legs.all().all(|leg| !leg.dialog.is_confirmed() || is_gone(leg)) {
             let since_ms =
                 legs.legs_awaiting_refresh().filter_map(|leg| leg.refresh.unanswered_since_ms()).min();
             let ago_ms = since_ms.map_or(0, |since_ms| now.steady_ms.saturating_sub(since_ms));
@@ -177,7 +177,7 @@ impl Legs {
     /// The media ends of the parties that are expected to send audio. None is while the call is on hold.
     pub(in crate::call) fn sending_ends(&self) -> Vec<EndId> {
         let legs = std::iter::once(&self.caller).chain(self.winner());
-        let legs = legs.filter(|leg| leg.stage == Stage::Confirmed && !self.is_held());
+        let legs = legs.filter(|leg| leg.dialog.is_confirmed() && !self.is_held());
         let sends_audio = |sdp: &Sdp| {
             let direction = sdp.audio().map(|line| sdp.direction(line));
             matches!(direction, Some(Direction::SendRecv | Direction::SendOnly))
@@ -269,8 +269,7 @@ impl Call {
         paths: Vec<SignallingPath>,
         ago_ms: u64,
     ) {
-        if self.legs.leg_mut(id).is_some_and(|leg| matches!(leg.stage, Stage::Inviting { cancel: None, .. }))
-        {
+        if self.legs.leg_mut(id).is_some_and(|leg| leg.dialog.may_answer()) {
             return self.dialling.redial_after_flow_lost(&mut self.legs, &mut self.attempts, now, id, paths);
         }
         if self.legs.find_leg(id).is_some_and(Leg::is_being_released) {
@@ -279,7 +278,7 @@ impl Call {
         if !self.legs.is_answered() {
             return;
         }
-        let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.stage == Stage::Confirmed) else { return };
+        let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.dialog.is_confirmed()) else { return };
         // Over UDP, the 200 is retransmitted from this node and gets another ACK.
         let mut answer = None;
         if leg.path.flow().is_connection() && !self.offers.is_negotiating() {
@@ -315,7 +314,7 @@ impl Call {
         leg.refresh_target(message);
         leg.path.confirm();
         leg.refresh.on_retargeted();
-        if let Stage::ByeAfterAck { cause } = leg.stage {
+        if let Stage::ByeAfterAck { cause } = *leg.dialog.stage() {
             // The peer has the dialog, so the BYE need not wait for its ACK.
             self.legs.send_ack(id, None);
             self.legs.send_bye(id, cause);

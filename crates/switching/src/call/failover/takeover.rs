@@ -8,7 +8,6 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use tandem_media::plan::EndId;
-use tandem_sip::dialog::Dialog;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::name_addr::NameAddr;
@@ -20,9 +19,8 @@ use tandem_state::{Attempt, AttemptEnd, Cause, LegDirection, LegId, LegRecord, N
 use crate::call::attempts::Attempts;
 use crate::call::flow::FlowRunner;
 use crate::call::flow::position::FlowPosition;
-use crate::call::leg::{Leg, LegParty, Origin, PeerPath, Refresh, Route, SignallingPath, Stage};
+use crate::call::leg::{Leg, Origin, Refresh, Route, SignallingPath};
 use crate::call::legs::{CallInfo, Legs};
-use crate::call::media::LegMedia;
 use crate::call::setup::CSEQ_BLOCK;
 use crate::call::signalling::dial::Dialling;
 use crate::call::{Call, Creation, Effect, Monitoring, Output, Phase, Settings};
@@ -126,7 +124,6 @@ impl Legs {
         now: Now,
         ringing_legs: Vec<(LegRecord, SignallingPath)>,
     ) {
-        let block = u32::try_from(self.info.epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
         for (record, path) in ringing_legs {
             let (is_up, is_carrier) = (is_answered(&record), !record.trunk.is_empty());
             self.discarded_legs.push(record.id);
@@ -137,9 +134,8 @@ impl Legs {
             }
             if is_up {
                 // The party was a transferor, or was in answer confirmation.
-                leg.dialog.local_cseq = block;
-                let reason = crate::call::signalling::messages::reason(Cause::NodeLost);
-                let bye = leg.request(&Method::Bye, None, Some(&reason));
+                leg.dialog.use_epoch(self.info.epoch);
+                let bye = leg.bye(Cause::NodeLost, self.info.node);
                 bye.into_iter()
                     .for_each(|message| self.emit(Output::Request { message, flow: flow.clone() }));
                 continue;
@@ -376,14 +372,12 @@ pub(crate) fn is_answer_to_previous_owner(view: &State, response: &Message) -> b
 }
 
 /// A leg as its previous owner had it before it built the INVITE.
-fn previous_leg(record: LegRecord) -> Option<Leg> {
+fn previous_leg(mut record: LegRecord) -> Option<Leg> {
     let sent_by = host_port_of(&record.dialog.contact)?;
-    let (media, cseq) = (record.flow.local, record.dialog.local_cseq);
-    let taken =
-        TakeoverLeg { record, media, paths: Vec::new(), trunk_line: None, teams: None, takes_tones: false };
-    let mut leg = restore_leg(taken, EndId(0), 0);
+    record.dialog.local_cseq = record.dialog.local_cseq.saturating_sub(1);
+    let end = (EndId(0), record.flow.local);
+    let mut leg = Leg::restored(record, Route::inbound(None, false), end, 0);
     leg.path.turn_to(leg.path.flow().clone(), sent_by);
-    leg.dialog.local_cseq = cseq.saturating_sub(1);
     Some(leg)
 }
 
@@ -401,26 +395,10 @@ fn host_port_of(contact: &str) -> Option<String> {
 
 /// Rebuilds a leg from its record, with the CSeq and SDP version blocks of this call epoch.
 fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
-    let TakeoverLeg { record, media, paths, trunk_line, teams, takes_tones } = taken;
+    let TakeoverLeg { mut record, media, paths, trunk_line, teams, takes_tones } = taken;
     let block = epoch.saturating_mul(CSEQ_BLOCK);
-    let dialog = Dialog {
-        call_id: record.dialog.call_id,
-        local: record.dialog.local,
-        remote: record.dialog.remote,
-        route_set: record.dialog.route_set,
-        remote_target: record.dialog.remote_target,
-        local_cseq: block,
-        remote_cseq: Some(record.dialog.remote_cseq).filter(|cseq| *cseq > 0),
-    };
-    let media = LegMedia::restored(record.media, record.held, (end, media), epoch.into());
-    let (path, route) = (PeerPath::new(record.flow, String::new()), Route::inbound(trunk_line, false));
-    let mut leg = Leg {
-        party: LegParty::new(record.party.clone(), record.user_agent),
-        stage: Stage::Confirmed,
-        answered: record.answered,
-        control: record.control.map(|control| *control).unwrap_or_default(),
-        ..Leg::new(record.id, record.direction, record.party, path, route, dialog, media)
-    };
+    record.dialog.local_cseq = block;
+    let mut leg = Leg::restored(record, Route::inbound(trunk_line, false), (end, media), epoch);
     leg.set_takes_tones(takes_tones);
     leg.invite.number(block);
     leg.path.replace(paths);

@@ -5,7 +5,7 @@ use tandem_media::plan::{AudioSegment, Clip, EndId, EndPlan, MediaPlan, Processo
 use tandem_state::{CallId, Cause, LegId};
 
 use crate::call::attempts::Attempts;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
 use crate::call::media::plan::MediaPlanner;
 use crate::call::signalling::dial::Dialling;
@@ -39,7 +39,7 @@ pub fn name_recording_id(call: CallId) -> u128 {
 impl Leg {
     /// Whether the callee has answered and has yet to confirm.
     pub(in crate::call) fn awaits_confirmation(&self) -> bool {
-        matches!(self.confirmation, AnswerConfirmation::PendingUntil(_)) && self.stage == Stage::Confirmed
+        matches!(self.confirmation, AnswerConfirmation::PendingUntil(_)) && self.dialog.is_confirmed()
     }
 
     pub(in crate::call) fn confirmation_deadline_ms(&self) -> Option<u64> {

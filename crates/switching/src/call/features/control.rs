@@ -1,18 +1,16 @@
 //! Call control: the API holds, mutes or transfers a party, plays it a prompt or sends it DTMF.
 //!
 //! Hold and mute change only the media plan, so they need no SIP and work alike with every phone and carrier. Their
-//! state is in each leg's [`LegControl`], which checkpoints replicate.
+//! state is in each leg's [`PartyControl`], which checkpoints replicate.
 
 mod codec_change;
 mod plan;
 
 use tandem_sip::sdp::own;
-use tandem_state::calls::{
-    ControlAction, ControlOrder, ControlRefusal, LegControl, MoveKind, MoveOutcome, PartyMove, Playback,
-};
+use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal};
 use tandem_state::{CallEvent, LegId};
 
-use crate::call::leg::Leg;
+use crate::call::leg::{Leg, PartyControl};
 use crate::call::legs::{Due, Legs};
 use crate::call::{Call, Phase};
 use crate::features::Request;
@@ -41,7 +39,7 @@ impl Legs {
     }
 
     /// Changes the control of these legs, and applies and replicates the result.
-    pub(super) fn change_controls(&mut self, legs: &[LegId], change: impl Fn(&mut LegControl)) {
+    pub(super) fn change_controls(&mut self, legs: &[LegId], change: impl Fn(&mut PartyControl)) {
         let was_held = self.is_held();
         for id in legs {
             self.leg_mut(*id).into_iter().for_each(|leg| change(&mut leg.control));
@@ -53,14 +51,14 @@ impl Legs {
 }
 
 impl Control {
-    fn play_to_parties(&mut self, legs: &mut Legs, ids: &[LegId], playback: Option<&Playback>) {
+    fn play_to_parties(&mut self, legs: &mut Legs, ids: &[LegId], play: &ControlAction) {
         let bridged: Vec<LegId> = legs.bridged_legs().map(|leg| leg.id).collect();
         self.last_playbacks.retain(|(id, _)| bridged.contains(id) && !ids.contains(id));
         for id in ids {
             self.playbacks = self.playbacks.wrapping_add(1);
             self.last_playbacks.push((*id, self.playbacks));
         }
-        legs.change_controls(ids, |control| control.playback = playback.cloned());
+        legs.change_controls(ids, |control| control.apply(play));
     }
 
     /// The clip ID of a leg's playback. The two parties have different ones, also after a takeover.
@@ -75,7 +73,7 @@ impl Control {
         let is_playing = |leg: &&Leg| leg.control.playback.is_some() && self.playback_clip(legs, leg) == clip;
         let Some(id) = legs.bridged_legs().find(is_playing).map(|leg| leg.id) else { return false };
         if legs.is_replicated() {
-            legs.change_controls(&[id], |control| control.playback = None);
+            legs.change_controls(&[id], |control| control.apply(&ControlAction::Play(None)));
         }
         true
     }
@@ -137,11 +135,10 @@ impl Call {
         }
         let legs = &order.legs;
         match order.action {
-            ControlAction::Hold(on) => self.legs.change_controls(legs, |control| control.is_on_hold = on),
-            ControlAction::Mute(on) => self.legs.change_controls(legs, |control| control.is_muted = on),
-            ControlAction::Play(playback) => {
-                self.control.play_to_parties(&mut self.legs, legs, playback.as_ref())
+            ControlAction::Hold(_) | ControlAction::Mute(_) => {
+                self.legs.change_controls(legs, |control| control.apply(&order.action))
             }
+            ControlAction::Play(_) => self.control.play_to_parties(&mut self.legs, legs, &order.action),
             ControlAction::Dtmf(digits) => legs.iter().for_each(|id| self.legs.send_dtmf(*id, &digits)),
             ControlAction::Transfer { .. } | ControlAction::AttendedTransfer { .. }
                 if linked.is_none() && self.legs.linked_parties().next().is_some() =>
@@ -169,20 +166,5 @@ impl Leg {
     /// Whether Tandem can encode and decode the leg's audio.
     pub(in crate::call) fn has_own_codec(&self) -> bool {
         self.negotiated_codec().is_some_and(|codec| own::is_supported(&codec))
-    }
-
-    /// Notes that a transfer or handover of the party begins.
-    pub(super) fn begin_move(&mut self, kind: MoveKind, to: &str) {
-        let count = self.control.moves().saturating_add(1);
-        self.control.last_move =
-            Some(PartyMove { count, kind, to: to.to_owned(), outcome: MoveOutcome::Pending });
-    }
-
-    /// Notes the outcome of the party's pending move of this kind, if it has one.
-    pub(super) fn settle_move(&mut self, kind: MoveKind, outcome: MoveOutcome) {
-        let is_pending = |moved: &&mut PartyMove| moved.kind == kind && moved.outcome == MoveOutcome::Pending;
-        if let Some(moved) = self.control.last_move.as_mut().filter(is_pending) {
-            moved.outcome = outcome;
-        }
     }
 }

@@ -209,7 +209,7 @@ impl Mobility {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
         if let Some(leg) = legs.leg_mut(handover.former) {
-            leg.settle_move(MoveKind::Handover, MoveOutcome::Failed(cause));
+            leg.control.settle_move(MoveKind::Handover, MoveOutcome::Failed(cause));
         }
         if matches!(legs.phase, Phase::Bridged { .. }) {
             recorder.announce(handover.former, FAILED_PROMPT);
@@ -229,7 +229,7 @@ impl Legs {
             let mut leg = callee_leg(&identity, &domain, &target.to, phone);
             leg.use_epoch_blocks(self.info.epoch);
             leg.require_confirmation();
-            leg.control.is_handover_target = true;
+            leg.control.ring_for_handover();
             self.callees.push(leg);
         }
     }
@@ -268,7 +268,7 @@ impl Call {
         };
         let Some(leg) = self.legs.leg_mut(id) else { return };
         let (from, to) = (leg.party.to_party(), mobile.clone().unwrap_or_else(|| leg.party.number.clone()));
-        leg.begin_move(MoveKind::Handover, &to);
+        leg.control.begin_move(MoveKind::Handover, &to);
         let (stage, until_ms) = (HandoverStage::Resolving, now.steady_ms.saturating_add(RING_MS));
         self.mobility.handover =
             Some(Box::new(MobileHandover { former: id, mobile, attempt: None, stage, until_ms }));

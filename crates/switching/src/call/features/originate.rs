@@ -4,7 +4,7 @@ use tandem_state::{CallEvent, Cause};
 
 use super::confirmation::AnswerConfirmation;
 use crate::call::Call;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::Leg;
 use crate::machine::Now;
 
 impl Call {
@@ -12,7 +12,7 @@ impl Call {
     /// flow's steps look the caller up.
     pub(in crate::call) fn enter_originated_flow(&mut self, now: Now) {
         let is_answered_leg =
-            |leg: &&Leg| leg.stage == Stage::Confirmed && leg.confirmation == AnswerConfirmation::Required;
+            |leg: &&Leg| leg.dialog.is_confirmed() && leg.confirmation == AnswerConfirmation::Required;
         let Some(id) = self.legs.callees.iter().find(is_answered_leg).map(|leg| leg.id) else { return };
         let Some(position) = self.dialling.take_originated_flow(&self.legs) else {
             return;

@@ -12,7 +12,7 @@ use tandem_state::{Attempt, Cause, Flow, LegDirection, LegId, Party};
 
 use crate::call::attempts::Attempts;
 use crate::call::flow::FlowRunner;
-use crate::call::leg::{Feature, Leg, Route, Stage};
+use crate::call::leg::{Feature, Leg, Route};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::LegMedia;
 use crate::call::signalling::dial::Dialling;
@@ -55,7 +55,7 @@ impl Legs {
     /// Answers the new leg's offer, and the caller's if it is still open, with the codecs that both share, or
     /// else with codecs that Tandem transcodes. Returns false if there are none.
     fn negotiate_pickup(&mut self, id: LegId) -> bool {
-        let is_answered = self.caller.stage == Stage::Confirmed;
+        let is_answered = self.caller.dialog.is_confirmed();
         // On a leg that Tandem called, the remote SDP lists the party's codecs.
         let has_offered = !is_answered || self.caller.direction == LegDirection::Out;
         let caller_sdp =
@@ -85,7 +85,7 @@ impl Legs {
 
     /// Sends the 200 to the INVITE that picked the call up.
     pub(in crate::call) fn answer_pickup(&mut self, now: Now, id: LegId) {
-        let Some(leg) = self.leg_mut(id).filter(|leg| matches!(leg.stage, Stage::Invited { .. })) else {
+        let Some(leg) = self.leg_mut(id).filter(|leg| leg.dialog.is_invited()) else {
             return;
         };
         match leg.accept(now) {
@@ -200,7 +200,7 @@ impl Call {
     /// Replaces one party of a connected call. The called party stays the same, so there is no new attempt.
     fn replace_party(&mut self, now: Now, pickup: Pickup, former: LegId) {
         let Some(id) = self.legs.add_pickup_leg(pickup) else { return };
-        if former == self.legs.caller.id && matches!(self.legs.caller.stage, Stage::Invited { .. }) {
+        if former == self.legs.caller.id && self.legs.caller.dialog.is_invited() {
             self.dialling.replace_ringing_caller(&mut self.legs, &mut self.attempts, &mut self.flow, now, id);
             if self.legs.caller.id == id {
                 self.offers.note_joined();
@@ -228,8 +228,7 @@ impl Call {
         }
         self.legs.inherit_controls(id, former);
         if self.legs.find_leg(id).is_some_and(Leg::is_link) {
-            // The party that has left cannot end a hold any more.
-            (self.legs.caller.control.is_on_hold, self.legs.caller.control.playback) = (false, None);
+            self.legs.caller.control.on_peer_left();
         }
         self.legs.phase = Phase::Answering { winner: id };
         self.legs.leg_mut(former).into_iter().for_each(|leg| leg.refresh.cancel());

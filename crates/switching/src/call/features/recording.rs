@@ -14,7 +14,6 @@ use tandem_state::{LegId, Party};
 use self::recorder::NewPart;
 pub(in crate::call) use self::recorder::Recorder;
 use crate::call::flow::FlowRunner;
-use crate::call::leg::Stage;
 use crate::call::legs::{Due, Legs};
 use crate::call::media::plan::MediaPlanner;
 use crate::call::{Effect, Phase};
@@ -36,7 +35,7 @@ impl MediaPlanner<'_> {
         }
         let announcement =
             self.recorder.announcement().and_then(|(id, clip)| Some((self.legs.find_leg(id)?, clip)));
-        if let Some((leg, clip)) = announcement.filter(|(leg, _)| leg.stage == Stage::Confirmed) {
+        if let Some((leg, clip)) = announcement.filter(|(leg, _)| leg.dialog.is_confirmed()) {
             plan.play_to(leg.media.end, clip);
         }
     }

@@ -19,8 +19,8 @@ use tandem_state::{CallDirection, CallId, Cause, LegId, LegRecord, Party};
 use super::in_call_codes::InCallCode;
 use crate::call::attempts::Attempts;
 use crate::call::flow::position::FlowPosition;
+use crate::call::leg::Leg;
 use crate::call::leg::SignallingPath;
-use crate::call::leg::{Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::{Call, Consultation, Creation, Phase, ResolveRequest};
 use crate::machine::Now;
@@ -277,11 +277,11 @@ impl Transfers {
             refusal::response_for_direction(direction.unwrap_or(CallDirection::Internal), cause).status;
         self.notify(legs, &format!("{status} {}", reason_phrase(status)), true);
         let mut transfer = self.current.take()?;
-        legs.caller.settle_move(MoveKind::Transfer, MoveOutcome::Failed(cause));
+        legs.caller.control.settle_move(MoveKind::Transfer, MoveOutcome::Failed(cause));
         if let Some(origin) = transfer.origin.take() {
             return Some(AfterFailure::Return(origin));
         }
-        if legs.find_leg(transfer.transferor_leg).is_some_and(|leg| leg.stage == Stage::Confirmed) {
+        if legs.find_leg(transfer.transferor_leg).is_some_and(|leg| leg.dialog.is_confirmed()) {
             return Some(AfterFailure::Reconnect(transfer.transferor_leg));
         }
         // An outside party is not recalled at another party's expense.
@@ -298,7 +298,7 @@ impl Transfers {
     fn succeed(&mut self, legs: &mut Legs, attempts: &mut Attempts, now: Now) -> bool {
         self.notify(legs, "200 OK", true);
         let Some(transfer) = self.current.take() else { return false };
-        legs.caller.settle_move(MoveKind::Transfer, MoveOutcome::Done);
+        legs.caller.control.settle_move(MoveKind::Transfer, MoveOutcome::Done);
         legs.release_leg(attempts, now, transfer.transferor_leg, Cause::NormalClearing);
         attempts.end_of_carrier_leg(legs, now, transfer.transferor_leg);
         true
@@ -353,7 +353,7 @@ impl Transfers {
         else {
             return;
         };
-        let leg = legs.leg_mut(transferor_leg).filter(|leg| leg.stage == Stage::Confirmed);
+        let leg = legs.leg_mut(transferor_leg).filter(|leg| leg.dialog.is_confirmed());
         let notify = leg.and_then(|leg| leg.notify(refer, status, is_last));
         legs.send(transferor_leg, notify);
     }

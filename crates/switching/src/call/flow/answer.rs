@@ -69,8 +69,7 @@ impl Call {
     /// Answers the caller locally, unless it is already answered. The 200 waits for the checkpoint to commit.
     pub(in crate::call) fn answer_locally(&mut self, now: Now) {
         self.flow.offer_switchover(&mut self.legs, now);
-        if !matches!(self.legs.caller.stage, Stage::Invited { .. })
-            || matches!(self.legs.phase, Phase::AnsweringLocally { .. })
+        if !self.legs.caller.dialog.is_invited() || matches!(self.legs.phase, Phase::AnsweringLocally { .. })
         {
             return;
         }

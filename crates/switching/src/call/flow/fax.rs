@@ -12,7 +12,7 @@ use tandem_sip::sdp::t38::T38Params;
 use tandem_sip::sdp::{Media, Sdp, own, relay};
 
 use crate::call::flow::FlowRunner;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::Leg;
 use crate::call::legs::Legs;
 use crate::call::media::SdpText;
 use crate::call::{Call, Effect};
@@ -47,7 +47,7 @@ impl FlowRunner {
     pub(in crate::call) fn offer_switchover(&mut self, legs: &mut Legs, now: Now) {
         let leg = &mut legs.caller;
         let Some(running) = self.running.as_mut().filter(|running| running.has_media) else { return };
-        if leg.stage != Stage::Confirmed || !leg.refresh.is_done() {
+        if !leg.dialog.is_confirmed() || !leg.refresh.is_done() {
             return;
         }
         let (port, is_t38) = (leg.media.local_address.port(), leg.t38().is_some());

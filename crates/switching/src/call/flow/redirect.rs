@@ -54,7 +54,7 @@ impl FlowRunner {
             return position.redirect_forwarding() != Forwarding::Ignored
                 && !position.rings_emergency_callers();
         }
-        let Stage::Invited { invite, .. } = &legs.caller.stage else { return false };
+        let Stage::Invited { invite, .. } = legs.caller.dialog.stage() else { return false };
         let domain =
             NameAddr::parse(called).ok().and_then(|called| Some(called.parse_uri().ok()?.host.to_owned()));
         let (Some(position), Some(domain)) = (FlowPosition::transfer(&forward.to), domain) else {

@@ -156,7 +156,7 @@ fn member_number(legs: &Legs) -> Option<String> {
 impl Leg {
     /// Whether Tandem has made an offer in its 2xx, and waits for the answer in the ACK.
     fn owes_sdp_answer(&self) -> bool {
-        self.stage == Stage::Confirmed && !self.media.remote.is_known()
+        self.dialog.is_confirmed() && !self.media.remote.is_known()
     }
 }
 
@@ -181,7 +181,7 @@ impl FlowRunner {
             ends,
             own_calls: std::iter::once(legs.info.id).chain(self.consultation).collect(),
             is_private: legs.caller.party.is_private(),
-            calling_extension: legs.caller_extension().filter(|_| legs.caller.stage != Stage::Over),
+            calling_extension: legs.caller_extension().filter(|_| !legs.caller.is_over()),
             source: is_brought.then(|| legs.caller.path.flow().remote.ip()),
             rejected_by: running.map(|running| running.rejected_by.clone()).unwrap_or_default(),
             ringing: ringing.map(|leg| leg.party.number.clone()).collect(),
@@ -232,7 +232,7 @@ impl Call {
             _ => {
                 self.dialling.begin_round();
                 self.legs.wait_for_targets(now, ring_ms);
-                let is_up = self.legs.caller.stage == Stage::Confirmed;
+                let is_up = self.legs.caller.dialog.is_confirmed();
                 if let Some(running) =
                     self.flow.running.as_mut().filter(|running| is_up && running.plays_ringback)
                 {
@@ -312,7 +312,7 @@ impl Call {
             self.legs.note(now, decision.clone());
         }
         if let Some(label) = resolved.first().and_then(|target| target.label.as_deref()) {
-            self.legs.caller.follow_label(label);
+            self.legs.caller.control.follow_label(label);
         }
         if running.position.current_group().is_some() {
             self.attempts.allow_group();
@@ -375,7 +375,7 @@ impl Call {
                 let mut leg = callee_leg(&running.caller_identity, &running.domain, &to, &phone);
                 leg.use_epoch_blocks(self.legs.info.epoch);
                 let is_confirmed = must_confirm || (is_confirmed && leg.is_trunk());
-                leg.control.forwarders = forwarders(&running.position, &diversions, &leg);
+                leg.control.ring_for(forwarders(&running.position, &diversions, &leg));
                 if is_confirmed || running.needs_confirmation || self.dialling.is_originating() {
                     leg.require_confirmation();
                 }
@@ -414,7 +414,7 @@ impl Call {
             Cause::AnsweredElsewhere,
         );
         self.attempts.end_unanswered(now, Cause::AnsweredElsewhere);
-        let was_answered = self.legs.caller.stage == Stage::Confirmed;
+        let was_answered = self.legs.caller.dialog.is_confirmed();
         // Call forwarding first rings phones, which have attempts of their own, and a transfer may still fail.
         let only_rings = was_answered && position.forwarder().is_some();
         if !only_rings {
@@ -469,7 +469,7 @@ impl Call {
         if self.transfers.is_active() && !is_forwarding {
             return self.on_transfer_failed(now, cause);
         }
-        match self.legs.caller.stage {
+        match *self.legs.caller.dialog.stage() {
             Stage::Confirmed => {
                 self.legs.phase =
                     Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) }

@@ -26,7 +26,7 @@ impl std::ops::Deref for LegParty {
 }
 
 impl LegParty {
-    pub(in crate::call) fn new(party: Party, user_agent: String) -> LegParty {
+    pub(super) fn new(party: Party, user_agent: String) -> LegParty {
         LegParty { party, is_private: false, user_agent }
     }
 

@@ -28,7 +28,7 @@ pub(in crate::call) struct PeerPath {
 }
 
 impl PeerPath {
-    pub(in crate::call) fn new(flow: Flow, sent_by: String) -> PeerPath {
+    pub(super) fn new(flow: Flow, sent_by: String) -> PeerPath {
         let current = SignallingPath { flow, sent_by, is_guess: false };
         PeerPath { current, others: VecDeque::new(), teams: None }
     }

@@ -5,7 +5,7 @@ use tandem_sip::sdp::{Sdp, relay};
 use tandem_sip::transaction::ServerKey;
 use tandem_state::LegId;
 
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::{Output, Phase};
@@ -14,7 +14,7 @@ impl Leg {
     /// Whether the initial offer has a reliable answer, after which either side may send a new offer (RFC 3311
     /// section 5.1). Many carriers do not wait for that if the answer came in an unreliable 183.
     fn has_early_session(&self) -> bool {
-        let is_early = matches!(self.stage, Stage::Invited { .. } | Stage::Inviting { cancel: None, .. });
+        let is_early = self.dialog.is_invited() || self.dialog.may_answer();
         is_early && self.media.local.text().is_some() && self.media.remote.is_known()
     }
 

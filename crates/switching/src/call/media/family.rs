@@ -13,7 +13,7 @@ use tandem_state::nodes::nat::Nat;
 
 use super::{LegMedia, SdpText};
 use crate::call::Settings;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::Leg;
 use crate::call::signalling::messages;
 use crate::endpoint::nat::address_of;
 use crate::endpoint::relay::host_behind;
@@ -112,8 +112,7 @@ impl Leg {
     /// The party's SDP decides. Without an address there, a call keeps its family, and a new one takes that of the
     /// signalling.
     fn uses_ipv6(&self) -> bool {
-        let agreed =
-            || self.media.local.parsed().filter(|_| self.stage == Stage::Confirmed).and_then(main_host);
+        let agreed = || self.media.local.parsed().filter(|_| self.dialog.is_confirmed()).and_then(main_host);
         match self.media.remote.parsed().and_then(main_host).or_else(agreed) {
             Some(host) => host.is_ipv6(),
             None => {

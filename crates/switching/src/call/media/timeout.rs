@@ -6,7 +6,6 @@ use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_state::{Cause, LegId};
 
-use crate::call::leg::Stage;
 use crate::call::legs::{Due, Legs};
 use crate::machine::Now;
 
@@ -26,9 +25,9 @@ const PING_TIMEOUT_MIN_MS: u64 = 30_000;
 impl Legs {
     /// Pings a leg that has sent no media for `since_ms`, unless the call is on hold, where silence is expected.
     pub(in crate::call) fn ping_silent_leg(&mut self, now: Now, end: EndId, since_ms: u64) {
-        let silent = self.all().filter(|leg| {
-            leg.media.end == end && leg.stage == Stage::Confirmed && !leg.awaits_confirmation()
-        });
+        let silent = self
+            .all()
+            .filter(|leg| leg.media.end == end && leg.dialog.is_confirmed() && !leg.awaits_confirmation());
         let Some(id) = silent.map(|leg| leg.id).next() else { return };
         if !self.is_answered()
             || self.is_held()

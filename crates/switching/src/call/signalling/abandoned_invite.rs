@@ -22,7 +22,7 @@ pub(in crate::call) struct AbandonedInvite {
 impl Leg {
     /// Abandons the current INVITE. Returns its CANCEL if a provisional response has arrived.
     pub(in crate::call) fn abandon_invite(&mut self) -> Option<Message> {
-        let Stage::Inviting { provisional, .. } = self.stage else { return None };
+        let Stage::Inviting { provisional, .. } = *self.dialog.stage() else { return None };
         let (invite, mut cancel) = (self.invite.message()?.clone(), self.invite.cancel(Cause::Cancelled));
         let (flow, sent_by) = (self.path.flow().clone(), self.path.sent_by().to_owned());
         let due = cancel.take_if(|_| provisional);
@@ -42,7 +42,7 @@ impl Legs {
         let Some(leg) = self.leg_mut(id) else { return false };
         let Some(nth) = leg.abandoned_index(message.cseq().number) else { return false };
         // A phone that had already answered may take the next INVITE for a re-INVITE of that dialog.
-        let is_in_use = leg.stage == Stage::Confirmed
+        let is_in_use = leg.dialog.is_confirmed()
             && NameAddr::parse(&leg.dialog.remote).is_ok_and(|remote| remote.tag() == message.to().tag());
         let Some(one) = leg.abandoned_invites.get_mut(nth) else { return false };
         match message.status().unwrap_or(500) {

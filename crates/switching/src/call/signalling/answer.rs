@@ -31,11 +31,7 @@ impl Legs {
 
     /// Sends ACK and BYE to a phone that answered after it was cancelled (RFC 3261 section 13.2.2.4).
     fn reject_late_answer(&mut self, now: Now, id: LegId, cause: Cause, message: &Message) {
-        if let Some(leg) = self.leg_mut(id) {
-            leg.confirm(message);
-            leg.answered = Some(now.cluster);
-            leg.acks.owe(leg.invite.cseq());
-        }
+        self.leg_mut(id).into_iter().for_each(|leg| leg.confirm(now, message));
         self.send_ack(id, None);
         self.send_bye(id, cause);
         self.complete_if_done();
@@ -133,7 +129,7 @@ impl Legs {
 
     fn on_ack_timeout(&mut self, attempts: &mut Attempts, now: Now, id: LegId) {
         let Some(leg) = self.leg_mut(id) else { return };
-        if let Stage::ByeAfterAck { cause } = leg.stage {
+        if let Stage::ByeAfterAck { cause } = *leg.dialog.stage() {
             self.send_bye(id, cause);
             return self.complete_if_done();
         }
@@ -174,26 +170,24 @@ impl Call {
     pub(in crate::call) fn on_invite_2xx(&mut self, now: Now, id: LegId, message: &Message) {
         let settings = self.legs.settings.clone();
         let Some(leg) = self.legs.leg_mut(id) else { return };
-        match leg.stage {
+        match *leg.dialog.stage() {
             Stage::Inviting { cancel: None, .. } => {}
             Stage::Inviting { cancel: Some(cause), .. } | Stage::Cancelling { cause } => {
                 return self.legs.reject_late_answer(now, id, cause, message);
             }
-            Stage::Over if leg.answered.is_none() => {
+            Stage::Over if leg.dialog.answered().is_none() => {
                 return self.legs.reject_late_answer(now, id, Cause::Cancelled, message);
             }
             Stage::Confirmed | Stage::Over | Stage::ByeAfterAck { .. } => {
                 return self.legs.on_repeated_2xx(id, message);
             }
-            Stage::Invited { .. } => return,
+            Stage::New | Stage::Invited { .. } => return,
         }
-        leg.confirm(message);
+        leg.confirm(now, message);
         leg.session.on_2xx(now, message);
         leg.read_answering_party(message);
-        leg.answered = Some(now.cluster);
         // The first SDP is the answer, and may appear only in a 183 (RFC 3261 section 13.2.1).
         leg.media.remote.receive_response(message);
-        leg.acks.owe(leg.invite.cseq());
         let is_offer = leg.media.local.text().is_none();
         if is_offer {
             leg.enable_srtp_if_offered(&settings.secret);
@@ -242,9 +236,9 @@ impl Call {
             return self.finish(now, Cause::MediaNotAcceptable);
         };
         let has_own_codecs = self.legs.leg_mut(id).is_some_and(|leg| leg.route.has(Feature::OwnCodecs));
-        let is_proposed = matches!(self.legs.caller.stage, Stage::Invited { .. }) && !has_own_codecs;
+        let is_proposed = self.legs.caller.dialog.is_invited() && !has_own_codecs;
         let is_proposed = is_proposed && self.legs.keeps_early_codec(id);
-        match self.legs.caller.stage {
+        match *self.legs.caller.dialog.stage() {
             Stage::Invited { .. } if has_own_codecs => {
                 if self.legs.answer_caller_with_its_codecs(id, &sdp).is_none() {
                     return self.finish(now, Cause::MediaNotAcceptable);
@@ -290,7 +284,7 @@ impl Call {
             None => return self.finish(now, Cause::Internal),
         }
         self.emergency.stop_waiting();
-        if !matches!(self.legs.caller.stage, Stage::Invited { .. }) {
+        if !self.legs.caller.dialog.is_invited() {
             return winner.into_iter().for_each(|winner| self.bridge_answered_caller(now, winner));
         }
         if self.legs.defer_2xx_for_prack() {
@@ -325,7 +319,7 @@ impl Call {
         if !leg.acks.receive(message) {
             return;
         }
-        if let Stage::ByeAfterAck { cause } = leg.stage {
+        if let Stage::ByeAfterAck { cause } = *leg.dialog.stage() {
             self.legs.send_bye(id, cause);
             return self.legs.complete_if_done();
         }

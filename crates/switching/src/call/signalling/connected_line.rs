@@ -13,7 +13,7 @@ use tandem_state::{CallDirection, LegId, Party};
 
 use super::messages::name_addr;
 use crate::call::attempts::Attempts;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
 use crate::call::signalling::reinvite::OfferAnswer;
 use crate::call::{Call, Phase};
@@ -125,12 +125,12 @@ impl Leg {
         let response =
             self.connected.early.as_deref().filter(|_| self.connected.is_due).filter(is_current)?;
         let early = Dialog::uac(invite, response).ok()?;
-        self.in_early_dialog(early, |leg| leg.request(&Method::Update, None, None))
+        self.in_fork(early, |leg| leg.request(&Method::Update, None, None))
     }
 
     /// Whether a request on this leg would cross no pending INVITE transaction.
     pub(in crate::call) fn is_idle(&self) -> bool {
-        self.stage == Stage::Confirmed && self.acks.are_settled() && self.refresh.is_done()
+        self.dialog.is_confirmed() && self.acks.are_settled() && self.refresh.is_done()
     }
 }
 
@@ -244,7 +244,7 @@ impl Call {
             let Some(leg) = self.legs.leg_mut(id) else { continue };
             if !leg.connected.shows(&identity) {
                 // A pending 200 carries the identity. A linked call takes it only from a request.
-                leg.connected.is_due = leg.stage == Stage::Confirmed || leg.is_link();
+                leg.connected.is_due = leg.dialog.is_confirmed() || leg.is_link();
                 leg.connected.identity = Some(identity);
             }
             self.offers.send_connected_line(&mut self.legs, now, id);

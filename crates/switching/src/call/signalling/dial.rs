@@ -108,7 +108,7 @@ impl Legs {
             .filter(|leg| (leg.is_trunk() && !leg.is_link()) || leg.is_teams())
             // Without any response, the location may be the cause, which the attempt without it will show.
             .filter(|leg| {
-                matches!(leg.stage, Stage::Inviting { provisional: true, .. })
+                matches!(leg.dialog.stage(), Stage::Inviting { provisional: true, .. })
                     || leg.trunk().is_none_or(|line| line.location().is_none())
             })
             .map(|leg| leg.path.flow().remote);
@@ -117,7 +117,7 @@ impl Legs {
 
     /// Responds to an INVITE whose other copy has begun a call at another node (RFC 3261 section 8.2.2.2).
     fn reject_merged_invite(&mut self) {
-        if let Stage::Invited { key, invite } = self.caller.stage.clone() {
+        if let Stage::Invited { key, invite } = self.caller.dialog.stage().clone() {
             let id = self.caller.id;
             self.respond_without_body(id, key, &invite, 482, None);
             self.terminate_leg(id);
@@ -126,7 +126,7 @@ impl Legs {
 
     /// Handles the caller's CANCEL. Also releases a callee that has answered, if the caller has no 200 yet.
     pub(in crate::call) fn on_cancel(&mut self) {
-        if !matches!(self.caller.stage, Stage::Invited { .. }) {
+        if !self.caller.dialog.is_invited() {
             return;
         }
         self.request_end(Cause::Cancelled);
@@ -135,7 +135,7 @@ impl Legs {
     /// Ends an unanswered call whose caller has lost its connection. After a takeover, the connection was lost with the
     /// node.
     pub(in crate::call) fn on_caller_gone(&mut self) {
-        if !matches!(self.caller.stage, Stage::Invited { .. }) {
+        if !self.caller.dialog.is_invited() {
             return;
         }
         self.request_end(if self.has_moved() { Cause::NodeLost } else { Cause::Cancelled });
@@ -198,9 +198,8 @@ impl Dialling {
             return false;
         }
         let invite = leg.invite(body.as_deref(), expires_s, hops);
-        let Some(invite) = invite else { return false };
+        let Some(invite) = invite.filter(|_| leg.dialog.begin_inviting()) else { return false };
         let is_first = leg.invite.begin(now, invite.clone());
-        leg.stage = Stage::Inviting { provisional: false, cancel: None };
         let (id, flow) = (leg.id, leg.path.flow().clone());
         if legs.notify_phone(now, id) {
             return true;
@@ -312,12 +311,12 @@ impl Dialling {
             true => leg.invite.sent_at_ms().saturating_add(EMERGENCY_TRYING_TIMEOUT_MS),
             false => now.steady_ms.saturating_add(timeout_ms),
         };
-        let Stage::Inviting { provisional, cancel, .. } = &mut leg.stage else { return };
-        if !std::mem::replace(provisional, true) {
+        let Stage::Inviting { cancel, .. } = *leg.dialog.stage() else { return };
+        if leg.dialog.on_provisional() {
             leg.invite.wait_until(deadline_ms);
         }
         leg.invite.note_provisional(message);
-        if let Some(cause) = *cancel {
+        if let Some(cause) = cancel {
             return legs.send_cancel(id, cause);
         }
         if leg.control.is_handover_target {
@@ -337,7 +336,7 @@ impl Dialling {
     /// Notes that a target rings. Returns false if dialling has ended.
     pub(in crate::call) fn start_ringing(&mut self, legs: &mut Legs, now: Now) -> bool {
         let Phase::Dialling { ringing, .. } = &mut legs.phase else { return false };
-        if *ringing == Ringing::No && matches!(legs.caller.stage, Stage::Invited { .. }) {
+        if *ringing == Ringing::No && legs.caller.dialog.is_invited() {
             *ringing =
                 Ringing::Since { propose_at_ms: now.steady_ms.saturating_add(RINGING_CHECKPOINT_DELAY_MS) };
         }
@@ -348,7 +347,7 @@ impl Dialling {
     /// Sends the caller a 180 if no target has rung, as when a mobile's voicemail answers at once and must confirm.
     pub(in crate::call) fn ring_back(&mut self, legs: &mut Legs, now: Now) {
         let is_silent = matches!(legs.phase, Phase::Dialling { ringing: Ringing::No, .. })
-            && matches!(legs.caller.stage, Stage::Invited { .. });
+            && legs.caller.dialog.is_invited();
         if is_silent && self.start_ringing(legs, now) {
             legs.send_provisional(now, 180, None);
         }
@@ -364,7 +363,7 @@ impl Dialling {
         cause: Cause,
     ) {
         let Some(leg) = legs.leg_mut(id) else { return };
-        if !matches!(leg.stage, Stage::Inviting { .. } | Stage::Cancelling { .. }) {
+        if !matches!(leg.dialog.stage(), Stage::Inviting { .. } | Stage::Cancelling { .. }) {
             return;
         }
         let open = leg.is_open_attempt();

@@ -94,7 +94,8 @@ impl Call {
         let Some(leg) = self.legs.leg_mut(id) else { return };
         // The timeout of an abandoned INVITE says nothing about the current one.
         let former = *method == Method::Invite && cseq != leg.invite.cseq();
-        let first = !former && matches!(leg.stage, Stage::Inviting { .. } | Stage::Cancelling { .. });
+        let first =
+            !former && matches!(leg.dialog.stage(), Stage::Inviting { .. } | Stage::Cancelling { .. });
         if first && *method == Method::Invite {
             self.legs.avoid_address(id);
             self.attempts.record_carrier_failure(&mut self.legs, id, 408);
@@ -169,7 +170,7 @@ impl Call {
         if !leg.matches_dialog(&message) {
             return self.legs.respond_without_body(id, key, &message, 481, None);
         }
-        if !leg.accept_cseq(&message) {
+        if !leg.dialog.accept_cseq(&message) {
             return self.legs.respond_without_body(id, key, &message, 500, None);
         }
         leg.follow_flow(flow, &message);

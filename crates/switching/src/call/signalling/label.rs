@@ -7,18 +7,12 @@ use tandem_sip::message::Message;
 use tandem_sip::uri::{escape_user, unescape};
 use tandem_state::calls::CallLabel;
 
-use super::messages::name_addr;
 use crate::call::leg::Leg;
 use crate::routing::caller_id::Identity;
 
 const PREFIX_HEADER: &str = "Tandem-Name-Prefix";
 
 impl Leg {
-    /// Notes that this party has reached a number, group or queue with that label.
-    pub(in crate::call) fn follow_label(&mut self, later: &CallLabel) {
-        self.control.label.get_or_insert_default().follow(later);
-    }
-
     /// Prepares the initial INVITE for a party with this label.
     pub(in crate::call) fn present_label(&mut self, label: Option<Box<CallLabel>>) {
         if label.is_none() || !self.is_told_connected_line() {
@@ -26,8 +20,7 @@ impl Leg {
         }
         self.connected.label = label;
         if let Some(identity) = self.connected.identity() {
-            let local = name_addr(&self.labelled_name(identity), &identity.uri, Some(self.id));
-            self.dialog.local = local;
+            self.dialog.present(self.id, &self.labelled_name(identity), &identity.uri, None);
         }
     }
 
@@ -54,7 +47,7 @@ impl Leg {
     pub(in crate::call) fn read_label(&mut self, invite: &Message) {
         if self.is_link() {
             let prefix = invite.header(PREFIX_HEADER).map(unescape);
-            self.control.label = CallLabel::of(prefix.as_deref(), invite.header(Header::AlertInfo));
+            self.control.arrive_with(CallLabel::of(prefix.as_deref(), invite.header(Header::AlertInfo)));
         }
     }
 }

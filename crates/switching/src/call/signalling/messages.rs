@@ -16,7 +16,7 @@ use tandem_state::{CallEpoch, Cause, LegId};
 
 use super::prack::RELIABLE;
 use super::session_timer::{self, MIN_SE_S};
-use crate::call::leg::{Feature, Leg, Stage};
+use crate::call::leg::{Feature, Leg};
 use crate::call::media::SdpText;
 use crate::call::setup::CSEQ_BLOCK;
 use crate::endpoint::dialog::DialogId;
@@ -224,20 +224,17 @@ impl Leg {
         nth: usize,
         cause: Cause,
     ) -> Option<(Message, Message)> {
-        let mut dialog = Dialog::uac(invite, answer).ok()?;
+        let fork = Dialog::uac(invite, answer).ok()?;
         let cseq = invite.cseq().number;
-        // The BYE's CSeq must exceed every one used with this Call-ID.
-        dialog.local_cseq = self.dialog.local_cseq;
-        self.dialog.local_cseq += 1;
+        let (ack, bye) = (fork.ack(cseq), self.in_fork(fork, |leg| leg.dialog.request(Method::Bye)));
         let via = |request: RequestBuilder, name: &str| {
             let branch = self.branch(cseq, &format!("{name}{nth}"));
             request
                 .via(to_sip(self.path.flow().transport).name(), sent_by, &branch)
                 .header(Header::UserAgent, PRODUCT)
         };
-        let ack = via(dialog.ack(cseq), "k").build().ok()?;
-        let bye =
-            via(dialog.request(Method::Bye), "z").header(Header::Reason, &reason(cause)).build().ok()?;
+        let ack = via(ack, "k").build().ok()?;
+        let bye = via(bye, "z").header(Header::Reason, &reason(cause)).build().ok()?;
         Some((ack, bye))
     }
 
@@ -285,19 +282,6 @@ impl Leg {
         response.build().ok()
     }
 
-    /// Confirms the dialog from the 2xx to our INVITE. A 2xx without a Contact leaves the remote target unchanged.
-    pub(in crate::call) fn confirm(&mut self, message: &Message) {
-        if let Some(dialog) = self.invite.message().and_then(|invite| Dialog::uac(invite, message).ok()) {
-            *self.dialog =
-                Dialog { local_cseq: self.dialog.local_cseq, remote_cseq: self.dialog.remote_cseq, ..dialog };
-        } else if let Some(to) = message.header(Header::To) {
-            self.dialog.remote = to.to_owned();
-        }
-        self.stage = Stage::Confirmed;
-        self.connected.end_early_dialog();
-        self.read_capabilities(message);
-    }
-
     /// Applies a target refresh (RFC 3261 section 12.2).
     pub(in crate::call) fn refresh_target(&mut self, message: &Message) {
         self.dialog.refresh_target(message);
@@ -310,15 +294,6 @@ impl Leg {
         let remote_tag = self.dialog.remote_tag();
         message.call_id() == self.dialog.call_id
             && (remote_tag.is_empty() || message.from().tag() == Some(remote_tag))
-    }
-
-    /// Returns false for an out-of-order request.
-    pub(in crate::call) fn accept_cseq(&mut self, message: &Message) -> bool {
-        let target = self.dialog.remote_target.clone();
-        let in_order = self.dialog.receive(message).is_ok();
-        // Only an accepted request refreshes the remote target.
-        self.dialog.remote_target = target;
-        in_order
     }
 }
 

@@ -45,7 +45,7 @@ const T1_MS: u64 = 500;
 
 impl Leg {
     fn requires_100rel(&self) -> bool {
-        let Stage::Invited { invite, .. } = &self.stage else { return false };
+        let Stage::Invited { invite, .. } = self.dialog.stage() else { return false };
         invite.has_token(Header::Require, RELIABLE)
     }
 
@@ -60,45 +60,29 @@ impl Leg {
 
     /// When the pending provisional response is retransmitted or times out.
     pub(in crate::call) fn provisional_timer_ms(&self) -> Option<u64> {
-        let pending = self
-            .reliable_provisionals
-            .as_ref()?
-            .pending
-            .as_ref()
-            .filter(|_| matches!(self.stage, Stage::Invited { .. }))?;
+        let pending =
+            self.reliable_provisionals.as_ref()?.pending.as_ref().filter(|_| self.dialog.is_invited())?;
         Some(pending.next_ms.min(pending.until_ms))
     }
 
     /// Builds the PRACK for a response. Returns `None` for a retransmitted or out-of-order response.
     fn prack_for(&mut self, message: &Message) -> Option<Message> {
-        let invite = self.invite.message().filter(|_| matches!(self.stage, Stage::Inviting { .. }))?;
+        let invite =
+            self.invite.message().filter(|_| matches!(self.dialog.stage(), Stage::Inviting { .. }))?;
         let number: u32 = message.header(Header::RSeq)?.trim().parse().ok()?;
         let early = Dialog::uac(invite, message).ok()?;
         if !self.invite.accept_rseq(early.remote_tag(), number) {
             return None;
         }
         let acknowledges = format!("{number} {} INVITE", message.cseq().number);
-        self.in_early_dialog(early, |leg| leg.prack(&acknowledges))
-    }
-
-    /// Builds a request in an early dialog. All dialogs of a leg share its CSeq.
-    pub(super) fn in_early_dialog(
-        &mut self,
-        early: Dialog,
-        build: impl FnOnce(&mut Leg) -> Option<Message>,
-    ) -> Option<Message> {
-        let own = Dialog::clone(&self.dialog);
-        *self.dialog = Dialog { local_cseq: own.local_cseq, ..early };
-        let request = build(self);
-        *self.dialog = Dialog { local_cseq: self.dialog.local_cseq, ..own };
-        request
+        self.in_fork(early, |leg| leg.prack(&acknowledges))
     }
 }
 
 impl Legs {
     /// Sends a provisional response to the caller, reliably if the caller requires that.
     pub(in crate::call) fn send_provisional(&mut self, now: Now, status: u16, sdp: Option<SdpText>) {
-        let Stage::Invited { key, invite } = self.caller.stage.clone() else { return };
+        let Stage::Invited { key, invite } = self.caller.dialog.stage().clone() else { return };
         let status = if matches!(status, 180..=183) { status } else { 183 };
         // A successor does not know the last `RSeq`.
         let is_reliable = self.caller.requires_100rel() && !self.has_moved();

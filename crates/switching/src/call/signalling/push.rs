@@ -47,9 +47,9 @@ impl PushWait {
 impl Leg {
     /// The wait, as long as the phone has not responded.
     fn push_wait(&self) -> Option<&PushWait> {
-        self.push
-            .as_ref()
-            .filter(|_| matches!(self.stage, Stage::Inviting { provisional: false, cancel: None, .. }))
+        self.push.as_ref().filter(|_| {
+            matches!(self.dialog.stage(), Stage::Inviting { provisional: false, cancel: None, .. })
+        })
     }
 
     /// Whether the leg's INVITE is held, so that it needs no CANCEL.
@@ -64,14 +64,10 @@ impl Leg {
 
     /// Holds the INVITE again after the phone's last flow has failed. Returns false if the phone cannot be woken.
     pub(in crate::call) fn fall_asleep(&mut self, now: Now) -> bool {
-        let (Some(until_ms), Some(wait), Stage::Inviting { provisional, .. }) =
-            (self.push_deadline_ms(now), &mut self.push, &mut self.stage)
-        else {
-            return false;
-        };
-        (wait.is_asleep, *provisional) = (true, false);
+        let Some((until_ms, wait)) = self.push_deadline_ms(now).zip(self.push.as_mut()) else { return false };
+        wait.is_asleep = true;
         self.invite.wait_until(until_ms);
-        true
+        self.dialog.begin_inviting()
     }
 
     fn presented_caller(&self) -> Party {

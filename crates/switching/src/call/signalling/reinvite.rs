@@ -6,7 +6,7 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, LegId};
 
-use crate::call::leg::{Leg, Origin, Stage};
+use crate::call::leg::{Leg, Origin};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::media::stream_renewal::StreamRenewal;
@@ -162,15 +162,14 @@ impl OfferAnswer {
             Some(exchange) => exchange.stage == ExchangeStage::Answered,
             None => legs.iter().any(|leg| leg.acks.is_required()),
         };
-        is_awaited && legs.iter().all(|leg| leg.stage == Stage::Confirmed && leg.refresh.is_done())
+        is_awaited && legs.iter().all(|leg| leg.dialog.is_confirmed() && leg.refresh.is_done())
     }
 
     /// Whether only our own re-INVITE on the other leg keeps a re-INVITE from being relayed. The sender's dialog has no
     /// glare then, and JsSIP hangs up after a second 491. An UPDATE must be answered at once (RFC 3311 section 5.2).
     fn follows_refresh(&self, legs: &Legs, id: LegId, request: &Message) -> bool {
         let is_refreshing = |leg: &Leg| leg.refresh.is_sent();
-        let is_free =
-            |leg: &Leg| leg.stage == Stage::Confirmed && !leg.acks.is_required() && !is_refreshing(leg);
+        let is_free = |leg: &Leg| leg.dialog.is_confirmed() && !leg.acks.is_required() && !is_refreshing(leg);
         *request.method() == Method::Invite
             && self.exchange.is_none()
             && legs.find_leg(id).is_some_and(is_free)
@@ -182,7 +181,7 @@ impl OfferAnswer {
     fn glare_response(&self, legs: &Legs, id: LegId) -> Option<(u16, Option<u32>)> {
         const OWN_REQUEST_PENDING: (u16, Option<u32>) = (500, Some(1));
         const OTHER_REQUEST_PENDING: (u16, Option<u32>) = (491, None);
-        if id == legs.caller.id && matches!(legs.caller.stage, Stage::Invited { .. }) {
+        if id == legs.caller.id && legs.caller.dialog.is_invited() {
             return Some(OWN_REQUEST_PENDING);
         }
         if let Some(busy) = &self.exchange {
@@ -190,7 +189,7 @@ impl OfferAnswer {
         }
         let waits = |leg: &Leg| {
             let is_refreshing = leg.refresh.is_sent();
-            is_refreshing || leg.acks.is_required() || leg.stage != Stage::Confirmed
+            is_refreshing || leg.acks.is_required() || !leg.dialog.is_confirmed()
         };
         let winner = legs.winner().is_none_or(waits);
         (winner || waits(&legs.caller)).then_some(OTHER_REQUEST_PENDING)
@@ -332,7 +331,7 @@ impl OfferAnswer {
         };
         let leg = self.exchange.take_if(is_complete).and_then(|_| legs.leg_mut(id));
         // A released leg gets its BYE when the wait ends.
-        if let Some(leg) = leg.filter(|leg| leg.stage == Stage::Confirmed) {
+        if let Some(leg) = leg.filter(|leg| leg.dialog.is_confirmed()) {
             leg.acks.stop_waiting();
         }
     }

@@ -5,7 +5,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_state::{Cause, LegId};
 
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::Leg;
 use crate::call::legs::Legs;
 use crate::call::signalling::reinvite::OfferAnswer;
 use crate::machine::Now;
@@ -134,7 +134,7 @@ impl SessionTimers {
 impl Leg {
     /// When the session is next refreshed or expires.
     pub(in crate::call) fn session_timer_ms(&self) -> Option<u64> {
-        let timer = self.session.running.filter(|_| self.stage == Stage::Confirmed)?;
+        let timer = self.session.running.filter(|_| self.dialog.is_confirmed())?;
         Some(timer.refresh_ms.unwrap_or(timer.until_ms).min(timer.until_ms))
     }
 

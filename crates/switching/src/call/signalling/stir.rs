@@ -83,10 +83,8 @@ impl Leg {
         else {
             return;
         };
-        if let Some(end) = self.dialog.local.rfind('>') {
-            self.dialog.local.insert_str(end, &format!(";verstat={}", verification.result.verstat()));
-            self.connected.verification = Some(verification);
-        }
+        self.dialog.present_verstat(verification.result.verstat());
+        self.connected.verification = Some(verification);
     }
 
     /// Repeats `verstat` in `P-Asserted-Identity`, where some phones look for it, and adds the attestation.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tandem_sip::message::Message;
 use tandem_state::Flow;
 
-use super::messages::{ALLOW, name_addr};
+use super::messages::ALLOW;
 use crate::call::leg::{Feature, Leg};
 use crate::endpoint::relay;
 use crate::routing::caller_id::Identity;
@@ -14,9 +14,8 @@ use crate::routing::teams::{self, TeamsLine};
 impl Leg {
     /// Writes From and To of a call to Teams.
     pub(in crate::call) fn address_teams(&mut self, line: Arc<TeamsLine>, caller: &Identity) {
-        self.dialog.local = name_addr(&caller.name, &line.caller_uri(&caller.uri), Some(self.id));
-        self.dialog.remote =
-            name_addr("", self.dialog.remote_target.trim_end_matches(";transport=tls"), None);
+        let called = self.dialog.remote_target.trim_end_matches(";transport=tls").to_owned();
+        self.dialog.present(self.id, &caller.name, &line.caller_uri(&caller.uri), Some(&called));
         self.path.set_teams(Some(line));
     }
 

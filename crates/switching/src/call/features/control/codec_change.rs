@@ -100,7 +100,7 @@ pub(super) fn fail_handover(legs: &mut Legs, order: &ControlOrder) {
         ControlAction::ToPhones => leg.party.number.clone(),
         _ => return,
     };
-    leg.begin_move(MoveKind::Handover, &to);
-    leg.settle_move(MoveKind::Handover, MoveOutcome::Failed(Cause::MediaNotAcceptable));
+    leg.control.begin_move(MoveKind::Handover, &to);
+    leg.control.settle_move(MoveKind::Handover, MoveOutcome::Failed(Cause::MediaNotAcceptable));
     legs.request(Due::Checkpoint(None));
 }

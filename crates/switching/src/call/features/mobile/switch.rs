@@ -1,6 +1,6 @@
 //! The end of a handover: the new leg replaces the former one, which is then hung up.
 
-use tandem_state::calls::{LegControl, MoveKind, MoveOutcome};
+use tandem_state::calls::{MoveKind, MoveOutcome};
 use tandem_state::{Attempt, AttemptEnd, Cause, LegId, LegRecord};
 
 use super::HandoverStage;
@@ -31,9 +31,8 @@ impl Legs {
         let Some(leg) = self.leg_mut(id) else { return };
         let mobile = if is_to_mobile { leg.party.number.clone() } else { String::new() };
         leg.party.continue_from(&party);
-        leg.control = LegControl { mobile, is_handed_over: true, ..control };
+        leg.control.complete_handover(control, mobile);
         leg.confirmation = AnswerConfirmation::NotRequired;
-        leg.settle_move(MoveKind::Handover, MoveOutcome::Done);
         leg.store_negotiated_codec();
     }
 
@@ -46,21 +45,15 @@ impl Legs {
         };
         let Some(leg) = self.leg_mut(id).filter(|leg| leg.party.number == party.number) else { return };
         leg.party.withhold_if(party.is_private());
-        let was_mobile = control.is_mobile();
-        let last_move = control.last_move.filter(|_| was_mobile);
-        leg.control = LegControl { mobile: String::new(), last_move, ..control };
-        if was_mobile {
-            leg.begin_move(MoveKind::Handover, &party.number);
-            leg.settle_move(MoveKind::Handover, MoveOutcome::Done);
-        }
+        leg.control.pull_from(control, &party.number);
     }
 }
 
 impl Attempts {
     /// Stops billing the mobiles whose legs have ended while the call continues. Returns whether there were any.
     pub(in crate::call) fn end_left_mobiles(&mut self, legs: &mut Legs, now: Now) -> bool {
-        let left = legs.callees.iter_mut().filter(|leg| leg.control.is_mobile() && leg.is_over());
-        let numbers: Vec<String> = left.map(|leg| std::mem::take(&mut leg.control.mobile)).collect();
+        let left = legs.callees.iter_mut().filter(|leg| leg.is_over());
+        let numbers: Vec<String> = left.filter_map(|leg| leg.control.leave_mobile()).collect();
         for number in &numbers {
             self.end_mobile(now, number, Cause::NormalClearing);
         }
@@ -98,7 +91,7 @@ impl Attempts {
             self.end_mobile(now, &number, Cause::NodeLost);
         }
         for leg in legs.all_mut() {
-            leg.settle_move(MoveKind::Handover, MoveOutcome::Failed(Cause::NodeLost));
+            leg.control.settle_move(MoveKind::Handover, MoveOutcome::Failed(Cause::NodeLost));
         }
         self.restore_conversation(legs);
     }

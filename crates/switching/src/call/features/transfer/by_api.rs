@@ -12,7 +12,7 @@ use crate::call::attempts::Attempts;
 use crate::call::features::transfer::Transfers;
 use crate::call::flow::FlowRunner;
 use crate::call::flow::position::FlowPosition;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::Leg;
 use crate::call::legs::Legs;
 use crate::call::{Call, Phase};
 use crate::features::linked_calls::BehindLinks;
@@ -51,7 +51,7 @@ impl Legs {
     /// A party behind a link may be held in its own call, which gets an UPDATE.
     fn end_hold_for_transfer(&mut self, id: LegId) {
         self.end_control_hold(id);
-        let link = self.leg_mut(id).filter(|leg| leg.is_transfer_link() && leg.stage == Stage::Confirmed);
+        let link = self.leg_mut(id).filter(|leg| leg.is_transfer_link() && leg.dialog.is_confirmed());
         let update = link.and_then(|link| link.request(&Method::Update, None, Some(TRANSFER_REASON)));
         self.send(id, update);
     }
@@ -59,7 +59,7 @@ impl Legs {
     /// Ends the hold and the playback that call control has put on a party whose peer leaves.
     pub(in crate::call) fn end_control_hold(&mut self, id: LegId) {
         if self.find_leg(id).is_some_and(|leg| leg.control.is_on_hold || leg.control.playback.is_some()) {
-            self.change_controls(&[id], |control| (control.is_on_hold, control.playback) = (false, None));
+            self.change_controls(&[id], |control| control.on_peer_left());
         }
     }
 }
@@ -76,7 +76,7 @@ impl Call {
         linked: BehindLinks,
     ) {
         let Some(position) = FlowPosition::transfer(to) else { return };
-        self.legs.leg_mut(id).into_iter().for_each(|leg| leg.begin_move(MoveKind::Transfer, to));
+        self.legs.leg_mut(id).into_iter().for_each(|leg| leg.control.begin_move(MoveKind::Transfer, to));
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
         let Some((peer, transferor)) = peer.map(|peer| (peer.id, peer.party.to_party())) else {
             return self.transfer_out_of_flow(now, position);

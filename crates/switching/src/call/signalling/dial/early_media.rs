@@ -7,7 +7,7 @@ use tandem_state::LegId;
 use super::Dialling;
 use crate::call::Phase;
 use crate::call::features::confirmation::AnswerConfirmation;
-use crate::call::leg::{Feature, Stage};
+use crate::call::leg::Feature;
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::machine::Now;
@@ -65,7 +65,7 @@ impl Dialling {
         id: LegId,
         message: &Message,
     ) -> Option<SdpText> {
-        let offered = legs.caller.media.remote.is_known() && legs.caller.stage != Stage::Confirmed;
+        let offered = legs.caller.media.remote.is_known() && !legs.caller.dialog.is_confirmed();
         let has_responded = self.early_media_leg == Some(id);
         let leg = legs.leg_mut(id)?;
         let (former, has_own_codecs) = (leg.media.remote.current(), leg.route.has(Feature::OwnCodecs));

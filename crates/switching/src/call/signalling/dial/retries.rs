@@ -16,7 +16,7 @@ use crate::machine::Now;
 impl Legs {
     /// Whether Tandem supports one of the caller's codecs. An answered caller may have more than it uses.
     pub(in crate::call) fn supports_caller_codec(&self) -> bool {
-        match self.caller.stage {
+        match *self.caller.dialog.stage() {
             Stage::Invited { .. } => {
                 self.caller.media.remote.is_known()
                     && self.caller.clone().own_sdp(Preference::Theirs).is_some()
