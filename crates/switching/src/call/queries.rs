@@ -39,9 +39,9 @@ impl Call {
         self.legs.legs_in_use()
     }
 
-    /// The legs whose CANCEL or BYE still awaits its response.
-    pub fn legs_being_released(&self) -> impl Iterator<Item = &Leg> {
-        self.legs.all().filter(|leg| leg.is_being_released())
+    /// The legs that have not ended, or whose BYE still awaits its response.
+    pub fn legs_with_signalling(&self) -> impl Iterator<Item = &Leg> {
+        self.legs.all().filter(|leg| !leg.is_over() || leg.is_being_released())
     }
 
     /// The consultation call whose step this call has taken over.

@@ -250,10 +250,13 @@ impl Endpoint {
         }
     }
 
-    /// Creates the INVITE's server transaction as if it had arrived here. Its dialog already exists.
+    /// Creates the INVITE's server transaction as if it had arrived here. Its dialog already exists. An unanswered
+    /// transaction on a lost flow is replaced.
     pub(super) fn adopt(&mut self, ctx: &NodeContext<'_>, dialog: DialogId, invite: Message, flow: Flow) {
         let adopted = ServerKey::of(&invite);
-        self.invites.insert(adopted.clone(), dialog);
+        if self.invites.insert(adopted.clone(), dialog).is_some() {
+            self.table.forget(&adopted);
+        }
         self.table.receive(ctx.now.steady_ms, FlowPeer(flow), invite);
         while let Some(output) = self.table.poll_output() {
             match output {

@@ -413,7 +413,7 @@ fn phone(record: &LegRecord) -> Phone<'_> {
 
 /// The inputs for a call when a node is lost: each leg whose flow was on that node gets other paths.
 pub fn on_flow_node_lost(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Vec<Input> {
-    let legs = call.legs_in_use().chain(call.legs_being_released());
+    let legs = call.legs_with_signalling();
     let legs = legs.filter(|leg| ctx.view.nodes.holder_of(leg.phone().flow) == node);
     let consultation = call.consultation().filter(|id| ctx.view.calls.active().contains_key(id));
     legs.map(|leg| {

@@ -15,7 +15,8 @@ use crate::call::leg::{Leg, Origin, RETRY_MS, SignallingPath, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::signalling::reinvite::OfferAnswer;
-use crate::call::{Call, Effect};
+use crate::call::{Call, Effect, Output};
+use crate::features::linked_calls::is_loopback_flow;
 use crate::machine::Now;
 use crate::routing::Phone;
 
@@ -155,6 +156,21 @@ impl OfferAnswer {
 }
 
 impl Legs {
+    /// Sends the further responses to a peer's INVITE over another path. A caller without one is gone, as in a
+    /// takeover. A link is left to the successor of its other call.
+    fn move_unanswered_invite(&mut self, id: LegId, paths: Vec<SignallingPath>) {
+        let is_caller_gone = paths.is_empty() && id == self.caller.id;
+        let Some(leg) = self.leg_mut(id).filter(|leg| !is_loopback_flow(leg.path.flow())) else { return };
+        let Stage::Invited { invite, .. } = leg.dialog.stage().clone() else { return };
+        leg.path.replace(paths);
+        let flow = leg.path.flow().clone();
+        if is_caller_gone {
+            self.request_end(Cause::NodeLost)
+        } else {
+            self.emit(Output::Adopt { invite, flow })
+        }
+    }
+
     /// Schedules the caller's re-INVITE, slightly later if it may only just have got its 200.
     fn schedule_caller_refresh(&mut self, now: Now) {
         self.caller.refresh.schedule(now.steady_ms + self.caller.delay_after_answer_ms());
@@ -271,6 +287,9 @@ impl Call {
     ) {
         if self.legs.leg_mut(id).is_some_and(|leg| leg.dialog.may_answer()) {
             return self.dialling.redial_after_flow_lost(&mut self.legs, &mut self.attempts, now, id, paths);
+        }
+        if self.legs.find_leg(id).is_some_and(|leg| leg.dialog.is_invited()) {
+            return self.legs.move_unanswered_invite(id, paths);
         }
         if self.legs.find_leg(id).is_some_and(Leg::is_being_released) {
             return self.legs.repeat_release(id, paths);
