@@ -347,7 +347,7 @@ impl Call {
     pub(super) fn enter_flow(&mut self, now: Now) {
         let output_count = self.legs.outputs.len();
         self.legs.emit(Output::RegisterLeg(self.legs.caller.id));
-        self.legs.wait_for_targets(now, self.legs.settings.ring_ms);
+        self.legs.wait_for_targets(now, self.legs.ring_ms());
         self.run_step(now, Event::Started);
         if self.legs.creation != Creation::Pending {
             self.flow.mark_changed();

@@ -17,6 +17,7 @@ use super::failover::invites::HeldInvites;
 use super::media::extra_streams::SpareEnds;
 use super::signalling::carrier_rejection::CarrierRejection;
 use super::{Creation, Leg, Output, Phase, Settings};
+use crate::call::leg::Stage;
 use crate::call::{Effect, Ringing};
 use crate::machine::Now;
 
@@ -206,6 +207,12 @@ impl Legs {
 
     pub(in crate::call) fn confirmed_legs(&self) -> impl Iterator<Item = &Leg> {
         self.all().filter(|leg| leg.dialog.is_confirmed())
+    }
+
+    /// The default ring time. The caller's `Expires` limits it until the answer (RFC 3261 section 13.3.1).
+    pub(in crate::call) fn ring_ms(&self) -> u64 {
+        let Stage::Invited { invite, .. } = self.caller.dialog.stage() else { return self.settings.ring_ms };
+        invite.expires().map_or(u64::MAX, |seconds| u64::from(seconds) * 1_000).min(self.settings.ring_ms)
     }
 
     pub(in crate::call) fn wait_for_targets(&mut self, now: Now, ring_ms: u64) {

@@ -160,7 +160,9 @@ impl Call {
             // The call flow sets each step's ring timeout.
             StepKind::Named(_) => u64::MAX,
         });
-        call.legs.settings.ring_ms = call.legs.settings.ring_ms.min(left_ms.max(RING_AGAIN_MIN_MS));
+        // Only the interrupted step is shortened, and not a later redirect or transfer.
+        let ring_ms = call.legs.settings.ring_ms;
+        call.legs.settings.ring_ms = ring_ms.min(left_ms.max(RING_AGAIN_MIN_MS));
         if !is_caller_lost && !call.dialling.is_originating() {
             call.legs.emit(Output::Adopt { invite, flow });
         }
@@ -180,6 +182,7 @@ impl Call {
             call.start_first_step(now);
             call.legs.hold_or_send_invites(now);
         }
+        call.legs.settings.ring_ms = ring_ms;
         Ok(call)
     }
 
@@ -238,9 +241,6 @@ impl Call {
                     ..attempt.clone()
                 })
             });
-        // The caller's `Expires` limits the ring time (RFC 3261 section 13.3.1).
-        let wanted_ms = setup.invite.expires().map_or(u64::MAX, |seconds| u64::from(seconds) * 1_000);
-        let settings = Settings { ring_ms: setup.settings.ring_ms.min(wanted_ms), ..setup.settings };
         let is_inbound = setup.direction == CallDirection::Inbound;
         let did = is_inbound.then(|| super::dialled_did(setup.trunk_line.as_deref(), &setup.invite));
         let info = CallInfo {
@@ -258,7 +258,7 @@ impl Call {
             is_emergency: setup.is_emergency,
             replicates_invite: setup.replicates_invite,
         };
-        let mut legs = Legs::new(info, settings, caller, callees, setup.spare_ends);
+        let mut legs = Legs::new(info, setup.settings, caller, callees, setup.spare_ends);
         legs.timeline = Timeline::of_dialled(&did.unwrap_or_default());
         legs.timeline.note_account_code(&account_code);
         let flow = setup.position.map(|position| FlowRunner::at(position, caller_identity, setup.domain));

@@ -215,7 +215,7 @@ impl CallRecord<'_> {
         if let Some(program) = self.legs.winner().is_none().then(|| self.flow.program()).flatten() {
             return program;
         }
-        let ring_until = self.legs.info.start.plus_ms(self.legs.settings.ring_ms);
+        let ring_until = self.legs.info.start.plus_ms(self.legs.ring_ms());
         let dial = StepKind::Dial { number: self.legs.info.to.number.clone(), ring_until };
         Program {
             flow: String::new(),

@@ -59,7 +59,7 @@ impl Call {
         let state = self.flow.position().map(|position| position.progress.step_state());
         let is_at_bot = matches!(state, Some(StepState::Stream(state)) if state.is_streaming);
         if is_at_bot && matches!(self.legs.phase, Phase::InFlow { .. } | Phase::Dialling { .. }) {
-            self.legs.wait_for_targets(now, self.legs.settings.ring_ms);
+            self.legs.wait_for_targets(now, self.legs.ring_ms());
             self.on_targets_resolved(now, vec![target]);
         }
     }

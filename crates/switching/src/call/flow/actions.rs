@@ -40,7 +40,7 @@ impl FlowRunner {
                 (running.needs_confirmation, running.plays_ringback) =
                     (requires_confirmation, plays_ringback);
                 running.has_ring_time = ring.is_some();
-                let ring_ms = ring.map_or(legs.settings.ring_ms, |Span(ms)| ms);
+                let ring_ms = ring.map_or(legs.ring_ms(), |Span(ms)| ms);
                 return Some(FlowOutput::Dial { to, ring_ms });
             }
             Action::Record(extension) => self.record_voicemail(legs, now, extension),

@@ -96,7 +96,7 @@ impl FlowRunner {
         if is_alone
             && (position.only_dials() || !(has_ring_time || position.step_forwarding() == Forwarding::Group))
         {
-            legs.wait_for_targets(now, legs.settings.ring_ms);
+            legs.wait_for_targets(now, legs.ring_ms());
         }
         let forwarding = match position.redirect_forwarding() {
             // The extension's other phones go on ringing.

@@ -293,7 +293,7 @@ impl Call {
                 self.legs.held_invites.pause_for_consultation(now);
             }
             if *consultation == Consultation::Ringing && matches!(self.legs.phase, Phase::Dialling { .. }) {
-                self.legs.wait_for_targets(now, CONSULTATION_RING_MS.max(self.legs.settings.ring_ms));
+                self.legs.wait_for_targets(now, CONSULTATION_RING_MS.max(self.legs.ring_ms()));
             }
         }
         self.ring_targets(now, resolved);
@@ -426,7 +426,7 @@ impl Call {
                 self.legs.phase =
                     Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) }
             }
-            false => self.legs.wait_for_targets(now, self.legs.settings.ring_ms),
+            false => self.legs.wait_for_targets(now, self.legs.ring_ms()),
         }
         if let Some(running) = &mut self.flow.running {
             // The owner of the mailbox that the caller leaves may have been busy, but not that of the next one.
@@ -474,7 +474,7 @@ impl Call {
                 self.legs.phase =
                     Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) }
             }
-            _ => self.legs.wait_for_targets(now, self.legs.settings.ring_ms),
+            _ => self.legs.wait_for_targets(now, self.legs.ring_ms()),
         }
         if let Some(running) = &mut self.flow.running {
             running.clip = running.clip.take().filter(|_| !running.plays_ringback);

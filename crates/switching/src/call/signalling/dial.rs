@@ -168,7 +168,7 @@ impl Dialling {
             Phase::Dialling { ring_until_ms, .. } => ring_until_ms.saturating_sub(now.steady_ms),
             _ => 0,
         };
-        let expires_s = u32::try_from(legs.settings.ring_ms.max(left_ms).div_ceil(1_000)).unwrap_or(u32::MAX);
+        let expires_s = u32::try_from(legs.ring_ms().max(left_ms).div_ceil(1_000)).unwrap_or(u32::MAX);
         if let Some((offer, id)) = offer.as_deref().zip(legs.callees.get(index).map(|leg| leg.id)) {
             legs.assign_extra_streams(legs.caller.id, offer);
             legs.assign_extra_streams(id, offer);
@@ -434,7 +434,7 @@ impl Call {
         let propose = Effect::Propose { kind, command: Box::new(command) };
         self.legs.held_invites.note_proposed();
         self.legs.outputs.insert(output_count, propose.into());
-        let ring_until_ms = now.steady_ms.saturating_add(self.legs.settings.ring_ms);
+        let ring_until_ms = now.steady_ms.saturating_add(self.legs.ring_ms());
         self.legs.phase = Phase::Dialling { ringing: Ringing::No, ring_until_ms };
         if !self.legs.callees.iter().any(Leg::is_open_attempt) {
             self.finish(now, self.dialling.best_cause());
