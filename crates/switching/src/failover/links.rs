@@ -12,7 +12,7 @@ use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::{
-    BridgeRole, Call, ClusterTime, DialogRecord, LegDirection, LegId, LegRecord, MediaRecord, State,
+    BridgeRole, Call, ClusterTime, DialogRecord, LegDirection, LegId, LegRecord, MediaRecord, Party, State,
 };
 
 use crate::call::FlowPosition;
@@ -76,10 +76,20 @@ pub(super) fn pending_consultation(view: &State, call: &Call) -> Option<LegId> {
     others.find_map(|other| legs_of(view, other).find(|leg| is_transferor(other, leg))).map(|leg| leg.id)
 }
 
+fn last_transfer(call: &Call) -> Option<&Decision> {
+    let mut decisions = call.timeline.entries().iter().map(|entry| &entry.decision);
+    decisions.rfind(|decision| decision.kind == DecisionKind::Transfer)
+}
+
+/// The party that made the call's last transfer, if it is an extension.
+pub(super) fn last_transferor(view: &State, call: &Call) -> Option<Party> {
+    let extension = view.extension(call.tenant, &last_transfer(call)?.party)?;
+    Some(Party { number: extension.number.clone(), name: extension.name.clone() })
+}
+
 /// The attended transfer that the call's step carries out.
 fn attended_transfer(call: &Call) -> Option<&Decision> {
-    let mut decisions = call.timeline.entries().iter().map(|entry| &entry.decision);
-    let transfer = decisions.rfind(|decision| decision.kind == DecisionKind::Transfer)?;
+    let transfer = last_transfer(call)?;
     let is_step = call.is_in_flow() && call.program.path.last().is_some_and(|step| step.id == transfer.to);
     (transfer.result == "attended" && is_step && !call.timeline.is_truncated()).then_some(transfer)
 }

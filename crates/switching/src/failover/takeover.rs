@@ -259,6 +259,7 @@ fn resume_answered(
         ringing_legs,
         is_at_limit: is_at_limit(ctx.view, tenant),
         consultation: links::pending_consultation(ctx.view, &record),
+        last_transferor: links::last_transferor(ctx.view, &record),
         monitoring: monitoring::monitoring_of(ctx.view, record.id),
         spare_ends,
         call: record,

@@ -54,6 +54,8 @@ pub struct Takeover {
     pub is_at_limit: bool,
     /// The transferor's leg in the consultation call of an attended transfer that has not reached that call.
     pub consultation: Option<LegId>,
+    /// The party that made the call's last transfer, if it is an extension.
+    pub last_transferor: Option<state::Party>,
     /// Set if a supervisor monitors the call.
     pub monitoring: Option<Monitoring>,
     /// Further media ends, for [extra streams](crate::call::count_extra_streams) such as video.
@@ -164,6 +166,7 @@ impl Call {
             ringing_legs,
             is_at_limit,
             consultation,
+            last_transferor,
             monitoring,
             spare_ends,
         } = takeover;
@@ -282,7 +285,13 @@ impl Call {
             true => call.offers.begin_refresh_with_caller(&mut call.legs, now),
             false => call.offers.begin_refresh(&mut call.legs, now, exit_confirmed),
         }
-        call.transfers.resume(&call.legs, call.flow.position(), &ringing_legs);
+        call.transfers.resume(
+            &call.legs,
+            &call.attempts,
+            call.flow.position(),
+            &ringing_legs,
+            last_transferor,
+        );
         if let Some((leg, position)) = consultation.zip(call.flow.position()) {
             call.transfers.resume_attended(leg, position);
             // The consultation call may have been taken over too, and accepts no link before its re-INVITEs are done.

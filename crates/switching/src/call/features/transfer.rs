@@ -5,6 +5,7 @@
 //! reconnected if the transfer fails. A transferor that has hung up by then is recalled.
 
 mod by_api;
+mod resume;
 
 use tandem_callflow::Event;
 use tandem_sip::header::Header;
@@ -14,13 +15,12 @@ use tandem_sip::status::reason_phrase;
 use tandem_sip::transaction::ServerKey;
 use tandem_sip::uri::{Uri, unescape};
 use tandem_state::calls::{Decision, DecisionKind, MoveKind, MoveOutcome};
-use tandem_state::{CallDirection, CallId, Cause, LegId, LegRecord, Party};
+use tandem_state::{CallDirection, CallId, Cause, LegId, Party};
 
 use super::in_call_codes::InCallCode;
 use crate::call::attempts::Attempts;
 use crate::call::flow::position::FlowPosition;
 use crate::call::leg::Leg;
-use crate::call::leg::SignallingPath;
 use crate::call::legs::{Due, Legs};
 use crate::call::{Call, Consultation, Creation, Phase, ResolveRequest};
 use crate::machine::Now;
@@ -302,50 +302,6 @@ impl Transfers {
         legs.release_leg(attempts, now, transfer.transferor_leg, Cause::NormalClearing);
         attempts.end_of_carrier_leg(legs, now, transfer.transferor_leg);
         true
-    }
-
-    /// Resumes a transfer after a takeover. The transferor is hung up, and recalled if the target does not answer.
-    pub(in crate::call) fn resume(
-        &mut self,
-        legs: &Legs,
-        position: Option<&FlowPosition>,
-        ringing_legs: &[(LegRecord, SignallingPath)],
-    ) {
-        if let Some(FlowPosition { origin: origin @ Some(_), payer, .. }) = position {
-            let flow = Some(legs.info.to.clone()).filter(|to| to.number != legs.caller.party.number);
-            let transfer =
-                Transfer { origin: origin.clone(), ..Transfer::by(LegId(0), flow.unwrap_or_default()) };
-            self.current = Some(transfer.paid_by(payer.clone().unwrap_or_default()));
-            return;
-        }
-        let present = ringing_legs.iter().find(|(leg, _)| crate::call::failover::takeover::is_answered(leg));
-        let is_phone = present.is_some_and(|(leg, _)| leg.trunk.is_empty());
-        let present = present.map(|(leg, _)| Transfer::by(leg.id, leg.party.clone()));
-        if is_phone && position.is_some_and(|position| position.forwarder().is_some()) {
-            // The target has forwarded the call, and is the position's payer.
-            self.current = present;
-            return;
-        }
-        let Some(position) = position.filter(|position| position.only_dials()) else { return };
-        let present = present.map(|transfer| match &position.payer {
-            Some(payer) => transfer.paid_by(payer.clone()),
-            None => transfer,
-        });
-        let gone = || {
-            let transferor = position.payer.clone()?;
-            let is_recall =
-                [position.progress.step(), &legs.caller.party.number].contains(&transferor.number.as_str());
-            Some(Transfer { is_recall, ..Transfer::by(LegId(0), transferor) })
-        };
-        self.current = present.or_else(gone);
-    }
-
-    /// Makes a resumed transfer an attended one again, which replaces `leg` in the consultation call. If that has ended
-    /// meanwhile, the step's number is dialled.
-    pub(in crate::call) fn resume_attended(&mut self, leg: LegId, position: &FlowPosition) {
-        if let Some(transfer) = &mut self.current {
-            (transfer.replaces, transfer.fallback) = (Some(leg), Some(position.progress.step().to_owned()));
-        }
     }
 
     fn notify(&mut self, legs: &mut Legs, status: &str, is_last: bool) {

@@ -60,6 +60,7 @@ impl Harness {
             spare_ends,
             is_at_limit: false,
             consultation: None,
+            last_transferor: None,
             monitoring: None,
             ringing_legs,
         };
