@@ -9,7 +9,10 @@ use tandem_state::billing::Day;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::Action;
 use tandem_state::commerce::bank::{BankAction, BankCredit, NewTransfer};
-use tandem_state::config::{ConfigChange, Location, Number, NumberTarget, Tenant, Trunk};
+use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
+use tandem_state::config::{
+    ConfigChange, Extension, Kind, Location, Number, NumberTarget, Secret, Tenant, Trunk, User, UserRole,
+};
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
 use tandem_state::survival::{EndedCall, Serial, SurvivalAction};
 use tandem_state::{Batch, ClusterTime, Command, Incarnation, NodeId, NodeRecord, Proposal, State, TenantId};
@@ -111,11 +114,29 @@ fn books() -> impl Iterator<Item = Command> {
     [close(1), close(0), import].into_iter().map(Command::from)
 }
 
+/// The audit records keep both versions, without the PIN.
+fn changes() -> Command {
+    let mut first = State::default();
+    first.apply(1, &genesis());
+    let (call_barring, pin) = (Some(vec!["deny +447.".to_owned()]), Some(Secret("4711".into())));
+    let ann = Extension { call_barring, pin, ..first.extension(TenantId(1), "101").unwrap().clone() };
+    let sam = User { email: "sam@example.com".into(), role: UserRole::Support, ..User::default() };
+    let expected = StoredVersion::of(&first, Kind::Extension, "acme", "101");
+    let wanted =
+        ConditionalChanges::new(expected, vec![ConfigChange::put("acme", ann), ConfigChange::put("", sam)]);
+    Command::ConfigureIf(Box::new(ConditionalChanges { phone: "101".into(), ..wanted }))
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
     let map = Action::SaveImportMap(TenantId::PROVIDER, "trunk carrier".into(), vec!["to=B".into()]);
-    let commands =
-        emergency().into_iter().chain(alerts()).chain(survival()).chain([map.into()]).chain(books());
+    let commands = emergency()
+        .into_iter()
+        .chain(alerts())
+        .chain(survival())
+        .chain([map.into()])
+        .chain(books())
+        .chain([changes()]);
     [genesis(), at(2_000, raise())].into_iter().chain(commands.zip(7..).map(one)).collect()
 }
