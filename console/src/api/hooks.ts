@@ -1,5 +1,8 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { t } from "../i18n";
 import { apiUrl, fetchAll, load } from "./client";
+import { ApiError } from "./error";
+import { useAllows, useIsLimited } from "./session";
 import { send } from "./transport";
 import type { Input, ListPath, PathOf, Result, RowOf } from "./types";
 
@@ -27,6 +30,14 @@ export const queryOptions = ({ enabled, every, live = true, inBackground, keepPr
   placeholderData: keepPrevious ? keepPreviousData : undefined,
 });
 
+const refuse = () => Promise.reject(new ApiError(403, t("Your role cannot read this")));
+
+/** Pages add details from other resources. A read that limited staff lack gets its refusal without a request. */
+function useRefusal(template: PathOf<"get">) {
+  const [isLimited, isAllowed] = [useIsLimited(), useAllows(`GET ${template}`)];
+  return isLimited && !isAllowed ? { queryFn: refuse, refetchInterval: false as const } : undefined;
+}
+
 /** Reads a URL that is only known at run time. */
 export function useUrl<T>(url: string, options: ReadOptions = {}) {
   return useQuery<T>({ queryKey: [url], queryFn: ({ signal }) => load<T>(url, signal), ...queryOptions(options) });
@@ -42,7 +53,9 @@ export function useCurrent<Row>(template: string, path: Record<string, string | 
 
 /** Reads from the API, and keeps the result current. */
 export function useGet<P extends PathOf<"get">>(template: P, input: Input<"get", P> & ReadOptions = {}) {
-  return useUrl<Result<"get", P>>(apiUrl(template, input), input);
+  const url = apiUrl(template, input);
+  const options = { ...queryOptions(input), ...useRefusal(template) };
+  return useQuery<Result<"get", P>>({ queryKey: [url], queryFn: ({ signal }) => load(url, signal), ...options });
 }
 
 /** Reads the answer to a POST that changes nothing, such as a quote. Only a write reloads it. */
@@ -59,5 +72,6 @@ export function usePreview<P extends PathOf<"post">>(template: P, input: Input<"
 /** Reads all items of a list, and keeps them current. */
 export function useAll<P extends ListPath>(template: P, input: Input<"get", P> & ReadOptions = {}) {
   const url = apiUrl(template, input);
-  return useQuery<RowOf<P>[]>({ queryKey: [url, "all"], queryFn: () => fetchAll(url), ...queryOptions(input) });
+  const options = { ...queryOptions(input), ...useRefusal(template) };
+  return useQuery<RowOf<P>[]>({ queryKey: [url, "all"], queryFn: () => fetchAll(url), ...options });
 }

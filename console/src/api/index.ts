@@ -3,6 +3,7 @@ export { api, apiUrl, createAt, download, fetchAll, fetchBlob, request, saveFile
 export { ApiError, errorText, isNotFound } from "./error";
 export { useServerEvents } from "./events";
 export { type ReadOptions, useAll, useCurrent, useGet, usePreview, useUrl } from "./hooks";
-export { isProvider, reloadAtLiveNode, useIsFrozen, useMay, useSession, useTenant } from "./session";
+export { isLimitedRole, isProvider, ownExtension, reloadAtLiveNode } from "./session";
+export { useAllows, useIsFrozen, useIsLimited, useMay, useMayAdminister, useSession, useTenant } from "./session";
 export { activeNode, connection, leaveNode, randomHex } from "./transport";
 export type { Input, ListPage, ListPath, Operation, Query, Result, Role, RowOf, Schemas, Session } from "./types";

@@ -7,9 +7,16 @@ import { rememberSession, withSessionFailover } from "../failover/session";
 import { savedCalls } from "../phone/storage";
 import { request } from "./client";
 import { activeNode, connect, send } from "./transport";
-import type { Operation, Schemas, Session } from "./types";
+import type { LimitedRole, Operation, Role, Schemas, Session } from "./types";
+import { stopViewing, viewedSession } from "./viewAs";
 
-function adopt(session: Session): Session {
+export const isLimitedRole = (role?: Role | null): role is LimitedRole =>
+  role === "support" || role === "billing" || role === "viewer";
+
+function adopt({ role, ...view }: Schemas["SessionView"]): Session {
+  const session: Session = isLimitedRole(role)
+    ? { ...view, role: view.tenant ? "reseller" : "operator", limitedTo: role }
+    : { ...view, role };
   // The development server forwards requests, and the nodes refuse its origin.
   const adopted = import.meta.env.DEV ? { ...session, nodes: [location.origin] } : session;
   connect(adopted);
@@ -18,7 +25,10 @@ function adopt(session: Session): Session {
   return adopted;
 }
 
-export const logIn = (body: Schemas["LoginBody"]) => request<Session>("POST", "/v1/session", body).then(adopt);
+export function logIn(body: Schemas["LoginBody"]): Promise<Session> {
+  stopViewing();
+  return request<Schemas["SessionView"]>("POST", "/v1/session", body).then(adopt);
+}
 
 /** Opens the session of a login link (`#link=`), of a page at another node (`#session=`), or of the cookie. */
 export async function openSession(): Promise<Session> {
@@ -28,7 +38,7 @@ export async function openSession(): Promise<Session> {
   if (link) return logIn({ token: link });
   if (token) connect({ token, nodes: [] });
   if (token && call) savedCalls.import(call);
-  return adopt(await withSessionFailover(request<Session>("GET", "/v1/session")));
+  return viewedSession(adopt(await withSessionFailover(request<Session>("GET", "/v1/session"))));
 }
 
 /**
@@ -63,6 +73,25 @@ export function useMay(): (operation: Operation) => boolean {
   const { may, frozen = [] } = useSession();
   return (operation) => may.includes(operation) && !frozen.includes(operation);
 }
+
+/** Whether the role has the operation, also if a freeze refuses it. True without an operation, and before the login. */
+export function useAllows(operation?: Operation): boolean {
+  const session = useContext(SessionContext);
+  return !operation || !session || session.may.includes(operation);
+}
+
+/** Whether the role is `support`, `billing` or `viewer`, or views as a user. */
+export const useIsLimited = () => Boolean(useContext(SessionContext)?.limitedTo);
+
+/** As `useMay`, for a PUT that creates a tenant's resource or sets a secret. Support uses it only for other changes. */
+export function useMayAdminister(operation: Operation): boolean {
+  const [may, isLimited] = [useMay(), useIsLimited()];
+  return may(operation) && !isLimited;
+}
+
+/** The extension of the user, or of the viewed user, if it belongs to this tenant. */
+export const ownExtension = (session: Session, tenant?: string): string | undefined =>
+  (session.tenant === tenant && (session.viewed ?? session.phone)?.extension) || undefined;
 
 /** Whether the user's own tenant is frozen. False before the login. */
 export const useIsFrozen = () => Boolean(useContext(SessionContext)?.frozen?.length);

@@ -18,6 +18,7 @@ const WHOLE_TENANT = /^\/v1\/(imports|tenants\/[^/]+\/(archive|migration\/(rehea
 let nodes = [location.origin];
 let active = location.origin;
 let token: string | undefined;
+let viewedUser: string | undefined;
 
 /** Dispatches `failover` when the active node changes, and `expired` when the server rejects the session. */
 export const connection = new EventTarget();
@@ -27,6 +28,9 @@ export function connect(session: { token: string; nodes: string[] }) {
   nodes = session.nodes.length > 0 ? session.nodes : [location.origin];
   active = nodes[0] ?? location.origin;
 }
+
+/** Narrows all requests, except those about the login itself, to what this user may read. */
+export const readAs = (email: string | undefined) => void (viewedUser = email);
 
 /** The base URL of the node that currently receives the requests. */
 export const activeNode = () => active;
@@ -57,8 +61,9 @@ export interface SendOptions {
   passphrase?: string;
 }
 
-function prepare({ method = "GET", body, condition, password, passphrase }: SendOptions): RequestInit {
+function prepare(url: string, { method = "GET", body, condition, password, passphrase }: SendOptions): RequestInit {
   const headers = new Headers({ ...authorization(), ...condition });
+  if (viewedUser && url !== "/v1/session") headers.set("x-tandem-view-as", viewedUser);
   if (password) headers.set("x-tandem-password", encodePassword(password));
   // A header holds bytes, which the server reads as UTF-8.
   if (passphrase) headers.set("x-tandem-passphrase", String.fromCharCode(...new TextEncoder().encode(passphrase)));
@@ -72,7 +77,7 @@ function prepare({ method = "GET", body, condition, password, passphrase }: Send
 
 /** Tries each node once. Throws an `ApiError` unless the response is a success. */
 export async function send(url: string, options: SendOptions = {}): Promise<Response> {
-  const init = prepare(options);
+  const init = prepare(url, options);
   for (let left = nodes.length; left > 0; left -= 1) {
     const node = active;
     const isSlowRoute = CREDENTIALS.test(url) || MAILING.test(url);

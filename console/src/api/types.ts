@@ -4,7 +4,15 @@ import type { components, paths } from "./schema";
 
 export type Schemas = components["schemas"];
 export type Role = Schemas["UserRole"];
-export type Session = Schemas["SessionView"];
+export type LimitedRole = "support" | "billing" | "viewer";
+
+export interface Session extends Omit<Schemas["SessionView"], "role"> {
+  /** Limited staff count as an operator or a reseller, and `may` says what they can do. */
+  role: Exclude<Role, LimitedRole>;
+  limitedTo?: LimitedRole;
+  /** Set while staff view the console as a customer's user, whom the other fields then describe. */
+  viewed?: { extension: string };
+}
 
 export type Method = "get" | "put" | "post" | "delete";
 export type PathOf<M extends Method> = {

@@ -30,7 +30,7 @@ function PasswordSection() {
 }
 
 export default function Account() {
-  const { name, email, role, phone, expires_at } = useSession();
+  const { name, email, role, limitedTo, phone, expires_at } = useSession();
   return (
     <Page title={t("My account")} width="narrow">
       <Section title={t("Profile")}>
@@ -38,7 +38,7 @@ export default function Account() {
           items={[
             { label: t("Name"), value: name },
             { label: t("E-mail address"), value: email },
-            { label: t("Role"), value: ROLE_LABELS[role] },
+            { label: t("Role"), value: ROLE_LABELS[limitedTo ?? role] },
             !!phone && { label: t("Extension"), value: phone.extension },
             { label: t("Session ends"), value: formatDateTime(expires_at) },
           ]}

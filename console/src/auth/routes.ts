@@ -1,3 +1,5 @@
 import type { PageRoute } from "../shell/route";
 
-export const routes: PageRoute[] = [{ path: "/account", load: () => import("./Account") }];
+export const routes: PageRoute[] = [
+  { path: "/account", when: ({ viewed }) => !viewed, load: () => import("./Account") },
+];

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { useSession } from "../api";
 import { t } from "../i18n";
 import { DataTable, Page, StatusBadge, formatTime } from "../kit";
+import { May } from "../kit/rights";
 import { OriginateDialog } from "./control/dialogs";
 import { CustomerLink, Party } from "./display";
 import { CallState, Elapsed, HangUpButton, type LiveCall } from "./liveCall";
@@ -24,7 +25,9 @@ function OriginateButton({ tenant }: { tenant: string }) {
   if (!phone && (role === "user" || role === "supervisor")) return null;
   return (
     <>
-      <Button onClick={() => setOpen(true)}>{t("Place a call")}</Button>
+      <May to="POST /v1/tenants/{tenant}/calls">
+        <Button onClick={() => setOpen(true)}>{t("Place a call")}</Button>
+      </May>
       {isOpen && <OriginateDialog tenant={tenant} onClose={() => setOpen(false)} />}
     </>
   );

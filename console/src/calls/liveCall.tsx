@@ -23,6 +23,7 @@ export function HangUpButton({ call, size }: { call: LiveCall; size?: "xs" }) {
   const path = { tenant: call.tenant, id: call.id };
   return (
     <ConfirmButton
+      needs="DELETE /v1/tenants/{tenant}/calls/{id}"
       size={size}
       title={t("Hang up this call?")}
       message={t("The call from {from} to {to} ends for both parties.", {

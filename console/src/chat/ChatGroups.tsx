@@ -1,5 +1,5 @@
 import { MessagesSquare } from "lucide-react";
-import { type ListPath, type Schemas, api, apiUrl, useTenant } from "../api";
+import { type Schemas, api, useTenant } from "../api";
 import { t } from "../i18n";
 import { MultiPickerField, TextField } from "../kit";
 import { NAME_HELP, nameError, toName } from "../pbx/names";
@@ -45,7 +45,8 @@ export default function ChatGroups() {
   return (
     <ResourceTable<Group>
       isPage
-      list={apiUrl("/v1/tenants/{tenant}/chat-groups", { path: { tenant } }) as ListPath}
+      list="/v1/tenants/{tenant}/chat-groups"
+      tenant={tenant}
       label={t("Chat groups")}
       texts={{
         add: t("Add chat group"),

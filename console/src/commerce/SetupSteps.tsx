@@ -3,7 +3,7 @@
 import { Button, Group, SimpleGrid, Text } from "@mantine/core";
 import { useLocalStorage } from "@mantine/hooks";
 import { Circle, CircleCheck } from "lucide-react";
-import { useAll } from "../api";
+import { useAll, useIsLimited } from "../api";
 import { useHas } from "../dashboard/GettingStarted";
 import { Section, TextLink } from "../kit";
 
@@ -24,7 +24,8 @@ export function SetupSteps() {
   const steps = useSteps();
   const [isHidden, setHidden] = useLocalStorage({ key: "selling-steps-hidden", getInitialValueInEffect: false });
   const done = steps.filter(({ isDone }) => isDone).length;
-  if (isHidden || done === steps.length || steps.some(({ isDone }) => isDone === undefined)) return null;
+  if (useIsLimited() || isHidden || done === steps.length || steps.some(({ isDone }) => isDone === undefined))
+    return null;
   const hide = (
     <Button size="xs" variant="default" onClick={() => setHidden("yes")}>
       Hide

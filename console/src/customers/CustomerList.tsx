@@ -6,14 +6,17 @@ import { Link } from "wouter";
 import { type Schemas, useAll, useSession } from "../api";
 import { DataTable, Page, PageTabs, StatusBadge, formatAmount, formatNumber, humanize, tenantPath } from "../kit";
 import { labelOf, tenantName } from "../kit/names";
+import { May } from "../kit/rights";
 import { type Customer, balanceTone, usePlanTitle } from "./account";
 import { BLOCK_COLUMNS } from "./blocks";
 import { StandingBadge } from "./standing/StandingBadge";
 
 const newCustomer = (
-  <Button component={Link} href="/customers/new" leftSection={<Plus size={16} />}>
-    Add customer
-  </Button>
+  <May to="PUT /v1/tenants/{tenant}">
+    <Button component={Link} href="/customers/new" leftSection={<Plus size={16} />}>
+      Add customer
+    </Button>
+  </May>
 );
 
 function Status(props: { customer: Customer; account?: Schemas["AccountView"]; isBlocked?: boolean }) {

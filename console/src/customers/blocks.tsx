@@ -36,6 +36,7 @@ function Unblock({ block: { tenant, extension, forwards = [] } }: { block: Block
   );
   return (
     <ConfirmButton
+      needs="DELETE /v1/tenants/{tenant}/blocks/{extension}"
       size="xs"
       danger={false}
       title={t("Unblock extension {extension}?", { extension })}

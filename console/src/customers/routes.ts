@@ -24,6 +24,7 @@ export const routes: PageRoute[] = [
   },
   {
     path: "/brand",
+    needs: "PUT /v1/tenants/{tenant}/brand",
     when: ({ role }) => role === "reseller",
     load: () => import("./brand/BrandPage"),
     nav: { group: "customers", label: t("Branding"), icon: Palette, order: 40 },
@@ -48,6 +49,7 @@ export const routes: PageRoute[] = [
   },
   {
     path: "/t/:tenant/brand",
+    needs: "PUT /v1/tenants/{tenant}/brand",
     when: ({ role }) => role === "operator",
     load: () => import("./brand/BrandPage"),
     nav: { group: "system", label: t("Branding"), icon: Palette, order: 70 },

@@ -1,7 +1,7 @@
 import { Code, Text } from "@mantine/core";
 import { ShieldCheck } from "lucide-react";
 import { useState } from "react";
-import { useSession } from "../api";
+import { useAllows } from "../api";
 import { DataTable, Page, PageTabs, formatRelative, useNow, withCode } from "../kit";
 import { Handling, HandlingButtons } from "./AlertHandling";
 import { AlertHistory } from "./AlertHistory";
@@ -57,20 +57,20 @@ function ActiveAlerts({ isOperator }: { isOperator: boolean }) {
 }
 
 export default function AlertList() {
-  const isOperator = useSession().role === "operator";
+  const [isOperator, hasHistory] = [useAllows("POST /v1/alerts/silences"), useAllows("GET /v1/alerts/history")];
   const active = <ActiveAlerts isOperator={isOperator} />;
   const tabs = [
     { value: "active", label: "Active", content: active },
     { value: "history", label: "History", content: <AlertHistory /> },
-    { value: "silences", label: "Silences", content: <AlertSilences /> },
-    { value: "thresholds", label: "Thresholds", content: <AlertThresholds /> },
+    isOperator && { value: "silences", label: "Silences", content: <AlertSilences /> },
+    isOperator && { value: "thresholds", label: "Thresholds", content: <AlertThresholds /> },
   ];
   return (
     <Page
       title="Alerts"
       description="An alert disappears when its cause is fixed. One that reports a past event stays for up to an hour."
     >
-      {isOperator ? <PageTabs tabs={tabs} /> : active}
+      {hasHistory ? <PageTabs tabs={tabs} /> : active}
     </Page>
   );
 }

@@ -1,5 +1,5 @@
 import { SimpleGrid, Text } from "@mantine/core";
-import { useGet, useMay } from "../api";
+import { useGet, useIsLimited, useMay } from "../api";
 import { Loaded, Page, Section, TextLink, plural } from "../kit";
 import { ClusterBadges, ClusterMap } from "../system/cluster/ClusterMap";
 import { CallsChart, MoneyChart } from "./charts";
@@ -41,12 +41,13 @@ function Cluster() {
 
 export default function Dashboard() {
   const isOperator = useMay()("GET /v1/cluster");
+  const isLimited = useIsLimited();
   const period = usePeriod();
   const traffic = useTraffic(period.step, period);
   const sales = useSales(period).data;
   return (
     <Page title="Dashboard" description={isOperator ? <Now /> : "Your customers' calls."} actions={<PeriodSwitch />}>
-      {isOperator && <GettingStarted />}
+      {isOperator && !isLimited && <GettingStarted />}
       <TopAlerts />
       <Loaded query={traffic}>
         {(rows) => (

@@ -1,7 +1,7 @@
 // Reads traffic reports and adds up their rows. A key has one row for each currency, and currencies are never mixed.
 
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import { type Schemas, apiUrl, fetchAll } from "../api";
+import { type Schemas, apiUrl, fetchAll, useAllows } from "../api";
 import { NO_VALUE } from "../kit";
 import type { Period } from "./period";
 
@@ -50,6 +50,7 @@ export function useSales({ since, until, step }: Period) {
   return useQuery({
     queryKey: [url, "all"],
     queryFn: () => fetchAll<SalesRow>(url),
+    enabled: useAllows("GET /v1/reports/sales"),
     refetchInterval: RELOAD_MS,
     placeholderData: keepPreviousData,
   });

@@ -1,10 +1,11 @@
 import { Alert, Switch } from "@mantine/core";
 import type { ReactElement } from "react";
-import { useGet } from "../api";
+import { useAllows, useGet, useIsLimited } from "../api";
 import { refreshed } from "../api/cache";
 import { t } from "../i18n";
 import { DurationField, FieldRow, Form, SecretField, SwitchField, TagsField, TextField } from "../kit";
 import { Loaded, Section, useAction, useField, useForm } from "../kit";
+import { AdminFields, May } from "../kit/rights";
 import { GroupLogins } from "../pbx/ring-groups/logins";
 import { useFeatureCodes } from "../pbx/codes/useFeatureCodes";
 import { ForwardField } from "./handling/ForwardField";
@@ -24,6 +25,7 @@ function DoNotDisturb({ saved, ...path }: Props): ReactElement {
         label={t("Do not disturb")}
         description={t("No phone rings, and calls are handled as when busy. The switch applies at once.")}
         checked={saved.do_not_disturb ?? false}
+        disabled={!useAllows(`PUT ${CALL_HANDLING}`)}
         aria-busy={toggle.isPending}
         onChange={(event) => toggle.run(event.currentTarget.checked)}
       />
@@ -100,6 +102,7 @@ function Calendar({ error }: { error?: string | null }): ReactElement {
 function Settings({ saved, ...path }: Props): ReactElement {
   const codes = useFeatureCodes(path.tenant);
   const [pull, hotDesk] = [codes.of("call_pull"), codes.of("hot_desk")];
+  const isLimited = useIsLimited();
   const initial = toValues(saved);
   const form = useForm({
     initial,
@@ -112,17 +115,19 @@ function Settings({ saved, ...path }: Props): ReactElement {
     success: t("Call handling saved"),
   });
   return (
-    <Form form={form}>
+    <Form needs={`PUT ${CALL_HANDLING}`} form={form}>
       <Forwarding {...path} />
-      <Section
-        title={t("Mobile handover")}
-        description={
-          pull &&
-          t("Press *40 during a call to move it to your mobile. Dial {pull} on a phone to move it back.", { pull })
-        }
-      >
-        <TextField name="mobile" type="tel" label={t("Mobile number")} placeholder="+44 7700 900123" maw={260} />
-      </Section>
+      <AdminFields>
+        <Section
+          title={t("Mobile handover")}
+          description={
+            pull &&
+            t("Press *40 during a call to move it to your mobile. Dial {pull} on a phone to move it back.", { pull })
+          }
+        >
+          <TextField name="mobile" type="tel" label={t("Mobile number")} placeholder="+44 7700 900123" maw={260} />
+        </Section>
+      </AdminFields>
       <Section title={t("Blocked callers")}>
         <TagsField
           name="refuses"
@@ -133,16 +138,24 @@ function Settings({ saved, ...path }: Props): ReactElement {
         />
       </Section>
       <SpeedDials />
-      <Calendar error={saved.calendar_error} />
-      <Section
-        title={t("Hot desking")}
-        description={
-          hotDesk &&
-          t("Dial {code} at any phone and enter the PIN to take calls there.", { code: hotDesk + path.extension })
-        }
-      >
-        <SecretField name="pin" label={t("New PIN")} placeholder={t("4 to 12 digits")} inputMode="numeric" maw={260} />
-      </Section>
+      {!isLimited && <Calendar error={saved.calendar_error} />}
+      <AdminFields>
+        <Section
+          title={t("Hot desking")}
+          description={
+            hotDesk &&
+            t("Dial {code} at any phone and enter the PIN to take calls there.", { code: hotDesk + path.extension })
+          }
+        >
+          <SecretField
+            name="pin"
+            label={t("New PIN")}
+            placeholder={t("4 to 12 digits")}
+            inputMode="numeric"
+            maw={260}
+          />
+        </Section>
+      </AdminFields>
     </Form>
   );
 }
@@ -157,7 +170,9 @@ export function CallHandlingForm(path: ExtensionRef): ReactElement {
           <DoNotDisturb {...path} saved={saved} />
           <GroupLogins {...path} />
           <Settings key={path.extension} {...path} saved={saved} />
-          <WakeUpCall {...path} />
+          <May to="PUT /v1/tenants/{tenant}/appointments/{id}">
+            <WakeUpCall {...path} />
+          </May>
         </>
       )}
     </Loaded>

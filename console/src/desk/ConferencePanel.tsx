@@ -4,6 +4,7 @@ import type { ReactElement } from "react";
 import { api, randomHex, useAll, useGet, useMay } from "../api";
 import { t } from "../i18n";
 import { ConfirmButton, Form, Loaded, Section, SimpleTable, StatusBadge, TextField, useAction, useForm } from "../kit";
+import { May } from "../kit/rights";
 import { partyLabel } from "../phone";
 import { normalizeNumber } from "../phone/state";
 import { Timer } from "../phone/Timer";
@@ -113,14 +114,16 @@ export function ConferencePanel({ tenant, room }: Props): ReactElement {
     <>
       {isLocked && <StatusBadge tone="warning">{t("Locked")}</StatusBadge>}
       {participants.length > 0 && (
-        <Button
-          variant="default"
-          leftSection={<LockIcon size={15} />}
-          loading={lock.isPending}
-          onClick={() => lock.run()}
-        >
-          {isLocked ? t("Unlock") : t("Lock")}
-        </Button>
+        <May to="PUT /v1/tenants/{tenant}/rooms/{room}/lock">
+          <Button
+            variant="default"
+            leftSection={<LockIcon size={15} />}
+            loading={lock.isPending}
+            onClick={() => lock.run()}
+          >
+            {isLocked ? t("Unlock") : t("Lock")}
+          </Button>
+        </May>
       )}
       <Join tenant={tenant} room={room} />
     </>
@@ -142,7 +145,14 @@ export function ConferencePanel({ tenant, room }: Props): ReactElement {
               { header: t("Participant"), cell: labelOf },
               { header: t("Status"), cell: (participant) => <Status participant={participant} /> },
               { header: t("Duration"), secondary: true, cell: ({ since }) => <Timer since={since} /> },
-              { header: "", cell: (participant) => <Moderation {...{ tenant, room, participant }} /> },
+              {
+                header: "",
+                cell: (participant) => (
+                  <May to="PUT /v1/tenants/{tenant}/rooms/{room}/present/{call}">
+                    <Moderation {...{ tenant, room, participant }} />
+                  </May>
+                ),
+              },
             ]}
             empty={{
               icon: Users,

@@ -1,13 +1,13 @@
 import { ConciergeBell, Gauge, PhoneForwarded, Voicemail } from "lucide-react";
 import { lazy } from "react";
-import type { Session } from "../api";
+import { type Session, ownExtension } from "../api";
 import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 
 const hasExtension = (session: Session, tenant?: string): boolean =>
   Boolean(session.phone) && session.tenant === tenant;
 const hasOrManagesExtension = (session: Session, tenant?: string): boolean =>
-  hasExtension(session, tenant) || session.may.includes("PUT /v1/tenants/{tenant}/extensions/{key}");
+  Boolean(ownExtension(session, tenant)) || session.may.includes("PUT /v1/tenants/{tenant}/extensions/{key}");
 const UnreadBadge = lazy(() => import("./voicemail/UnreadBadge"));
 
 export const routes: PageRoute[] = [
@@ -38,7 +38,7 @@ export const routes: PageRoute[] = [
   },
   {
     path: "/t/:tenant/call-handling",
-    needs: "PUT /v1/tenants/{tenant}/reach/{extension}",
+    needs: "GET /v1/tenants/{tenant}/reach/{extension}",
     when: hasOrManagesExtension,
     load: () => import("./handling/CallHandlingPage"),
     nav: { group: "desk", label: t("Call handling"), icon: PhoneForwarded, order: 40 },

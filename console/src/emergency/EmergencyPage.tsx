@@ -50,7 +50,7 @@ function Defaults({ view: { main_number, default_location, presented_number } }:
   const oldest = !main_number && presented_number ? `, ${formatPhone(presented_number)}` : "";
   return (
     <Section title={t("Defaults")}>
-      <Form form={form}>
+      <Form needs={`PUT ${EMERGENCY}`} form={form}>
         <FieldRow>
           <DidField
             name="main_number"

@@ -1,5 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
-import { type Schemas, api, useGet, useTenant } from "../api";
+import { type Schemas, api, useAllows, useGet, useTenant } from "../api";
 import { queryOptions } from "../api/hooks";
 
 export type Emergency = Schemas["EmergencyView"];
@@ -17,5 +17,6 @@ export function useReferenceWarnings(): string[] {
     ]);
     return all.warnings.filter((warning) => !emergency.warnings.includes(warning));
   };
-  return useQuery({ queryKey: ["reference warnings", path], queryFn, ...queryOptions({ live: false }) }).data ?? [];
+  const options = queryOptions({ live: false, enabled: useAllows(`GET ${EMERGENCY}`) });
+  return useQuery({ queryKey: ["reference warnings", path], queryFn, ...options }).data ?? [];
 }

@@ -1,6 +1,7 @@
 import { Button, type ButtonProps, Group, Modal, Stack, Text } from "@mantine/core";
 import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
+import { type Operation, useAllows } from "../api";
 import { t } from "../i18n";
 import { ErrorAlert } from "./states";
 import { toast } from "./toast";
@@ -54,11 +55,15 @@ export function ConfirmDialog(props: ConfirmProps & { opened: boolean; onClose: 
   );
 }
 
-/** A button that asks before it acts. The dialog's button repeats its label, unless `confirmLabel` is given. */
-export function ConfirmButton(props: ConfirmProps & ButtonProps & { "aria-label"?: string }) {
-  const { title, message, confirmLabel, danger = true, success, onConfirm, ...button } = props;
+/**
+ * A button that asks before it acts. The dialog's button repeats its label, unless `confirmLabel` is given.
+ * A role without the operation that it `needs` does not see it.
+ */
+export function ConfirmButton(props: ConfirmProps & ButtonProps & { "aria-label"?: string; needs?: Operation }) {
+  const { title, message, confirmLabel, danger = true, success, onConfirm, needs, ...button } = props;
   const [opened, setOpened] = useState(false);
   const label = confirmLabel ?? (typeof button.children === "string" ? button.children : undefined);
+  if (!useAllows(needs)) return null;
   return (
     <>
       <Button

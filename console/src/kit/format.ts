@@ -120,6 +120,9 @@ export const ROLE_LABELS: Record<Role, string> = {
   tenant_admin: t("Administrator"),
   reseller: t("Reseller"),
   operator: t("Operator"),
+  support: t("Support"),
+  billing: t("Billing"),
+  viewer: t("Viewer"),
 };
 
 /** The API's `last_error`, which starts in lower case, as a sentence. */

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { type Schemas, useSession } from "../api";
 import { DataTable, NO_VALUE, Page, StatusBadge, formatDate, useNow } from "../kit";
 import { useTenantNames } from "../kit/names";
+import { May } from "../kit/rights";
 import { NewLineTest } from "./NewLineTest";
 import { FORMATS, worse } from "./Result";
 import { RunBadge } from "./RunBadge";
@@ -23,9 +24,11 @@ export default function LineTestList() {
       title="Line tests"
       description="Find out before a sale how many calls a prospect's Internet connection carries."
       actions={
-        <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
-          New line test
-        </Button>
+        <May to="POST /v1/line-tests">
+          <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
+            New line test
+          </Button>
+        </May>
       }
     >
       <DataTable

@@ -23,6 +23,7 @@ export default function LineTestPage() {
       actions={
         query.data && (
           <ConfirmButton
+            needs="DELETE /v1/line-tests/{id}"
             title={`Delete the line test for ${query.data.name}?`}
             message="The link stops working, and its results are deleted."
             onConfirm={remove}

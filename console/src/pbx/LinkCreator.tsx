@@ -3,6 +3,7 @@ import { Link2 } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Schemas, api, useTenant } from "../api";
 import { CopyField, useAction } from "../kit";
+import { May } from "../kit/rights";
 
 interface Props {
   label: string;
@@ -20,15 +21,17 @@ export function LinkCreator({ label, action, token, description, disabled }: Pro
   const link = useAction(() => api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body: token }));
   if (link.data?.url) return <CopyField label={label} value={link.data.url} description={description} />;
   return (
-    <Button
-      variant="default"
-      w="fit-content"
-      leftSection={<Link2 size={15} />}
-      disabled={disabled}
-      loading={link.isPending}
-      onClick={() => link.run()}
-    >
-      {action}
-    </Button>
+    <May to="POST /v1/tenants/{tenant}/tokens">
+      <Button
+        variant="default"
+        w="fit-content"
+        leftSection={<Link2 size={15} />}
+        disabled={disabled}
+        loading={link.isPending}
+        onClick={() => link.run()}
+      >
+        {action}
+      </Button>
+    </May>
   );
 }

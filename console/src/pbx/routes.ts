@@ -24,7 +24,7 @@ import { NEW } from "./names";
 
 type Load = PageRoute["load"];
 
-const isAdministrator = (session: Session) => session.may.includes("PUT /v1/tenants/{tenant}/extensions/{key}");
+const isAdministrator = ({ role }: Session) => role !== "user" && role !== "supervisor";
 const isStaff = (session: Session) => session.role !== "user";
 
 const page = (path: string, needs: Operation, load: Load): PageRoute => ({

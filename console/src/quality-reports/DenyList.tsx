@@ -5,6 +5,7 @@ import { Ban, Plus } from "lucide-react";
 import { Link } from "wouter";
 import type { Schemas } from "../api";
 import { DataTable, Page } from "../kit";
+import { May } from "../kit/rights";
 
 function firmwareText({ firmware, firmware_min: min, firmware_max: max }: Schemas["DeniedPhone"]) {
   const range = min && max ? `${min} to ${max}` : (min && `${min} and later`) || (max && `${max} and earlier`);
@@ -13,9 +14,11 @@ function firmwareText({ firmware, firmware_min: min, firmware_max: max }: Schema
 
 export default function DenyList() {
   const add = (
-    <Button component={Link} href="/denied-phones/new" leftSection={<Plus size={16} />}>
-      Add rule
-    </Button>
+    <May to="PUT /v1/denied-phones/{key}">
+      <Button component={Link} href="/denied-phones/new" leftSection={<Plus size={16} />}>
+        Add rule
+      </Button>
+    </May>
   );
   return (
     <Page

@@ -5,7 +5,7 @@ import type { PageRoute } from "../shell/route";
 export const routes: PageRoute[] = [
   {
     path: "/t/:tenant/setup",
-    needs: "PUT /v1/tenants/{tenant}/extensions/{key}",
+    needs: "POST /v1/tenants/{tenant}/people",
     load: () => import("./SetupPage"),
     nav: { group: "pbx", label: t("Guided set-up"), icon: ListChecks, order: 0 },
   },

@@ -58,7 +58,8 @@ export function App() {
   useEffect(() => void firstVisit?.then(setVisit), []);
   useEffect(() => {
     // A session that came from another node has no cookie here, so a reload would end it.
-    if (visit?.session && !fragment.has("session")) adaptLanguage(isProvider(visit.session));
+    const session = fragment.has("session") ? undefined : visit?.session;
+    if (session && !session.viewed) adaptLanguage(isProvider(session));
   }, [visit]);
   return (
     <Theme color={visit?.session?.brand?.color}>

@@ -6,6 +6,7 @@ import { useLocation } from "wouter";
 import { activeNode, connection, isProvider, queryClient, useSession } from "../api";
 import { followEvents } from "../api/events";
 import { tenantOfPath } from "../api/session";
+import { stopViewing } from "../api/viewAs";
 import { t } from "../i18n";
 import { toast } from "../kit/toast";
 import { PhoneButton } from "../phone";
@@ -20,6 +21,7 @@ const SIDEBAR_WIDTH = 232;
 const TenantSwitcher = lazy(() => import("./TenantSwitcher").then((module) => ({ default: module.TenantSwitcher })));
 const PasswordPrompt = lazy(() => import("../auth/PasswordPrompt"));
 const ScreenPops = lazy(() => import("../crm/calling/ScreenPops"));
+const ViewBanner = lazy(() => import("../system/access/ViewBanner"));
 const FreezeBanner = lazy(() => import("../customers/standing/FreezeBanner"));
 /** A tenant's home page and billing page, which show the freeze themselves. */
 const SHOWS_FREEZE = /^\/t\/[^/]+(\/billing)?$/;
@@ -71,6 +73,7 @@ function Layout() {
         <Sidebar tenant={tenant} />
       </AppShell.Navbar>
       <AppShell.Main id="content" className="shell-main" tabIndex={-1}>
+        <Suspense>{session.viewed && <ViewBanner />}</Suspense>
         <Suspense>{needsBanner && tenant && <FreezeBanner tenant={tenant} />}</Suspense>
         <Pages />
         <Suspense>{session.phone && session.tenant && <ScreenPops tenant={session.tenant} />}</Suspense>
@@ -83,6 +86,7 @@ export function Shell({ onExpired }: { onExpired: () => void }) {
   const session = useSession();
   const expire = useEffectEvent(() => {
     queryClient.clear();
+    stopViewing();
     onExpired();
   });
   useEffect(() => followEvents(session), [session]);

@@ -55,11 +55,13 @@ export function UserMenu() {
           <Text size="sm" fw={600} c="var(--mantine-color-text)" truncate>
             {name}
           </Text>
-          {ROLE_LABELS[session.role]}
+          {ROLE_LABELS[session.viewed ? session.role : (session.limitedTo ?? session.role)]}
         </Menu.Label>
-        <Menu.Item component={Link} href="/account" leftSection={<UserRound size={15} />}>
-          {t("My account")}
-        </Menu.Item>
+        {!session.viewed && (
+          <Menu.Item component={Link} href="/account" leftSection={<UserRound size={15} />}>
+            {t("My account")}
+          </Menu.Item>
+        )}
         {isProvider(session) && session.phone && (
           <Menu.Item component={Link} href={`/t/${session.tenant}/reception`} leftSection={<Headset size={15} />}>
             {t("My workspace")}
@@ -84,7 +86,7 @@ export function UserMenu() {
             {label}
           </Menu.Item>
         ))}
-        {!isProvider(session) && <LanguageItems />}
+        {!isProvider(session) && !session.viewed && <LanguageItems />}
         <Menu.Divider />
         <Menu.Item leftSection={<LogOut size={15} />} onClick={logOut}>
           {t("Log out")}

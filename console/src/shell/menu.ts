@@ -1,6 +1,6 @@
 // Divides a tenant's pages between the sidebar and the page "Settings".
 
-import { type Role, type Session, useGet, useMay, useSession } from "../api";
+import { type Session, useGet, useMay, useSession } from "../api";
 import { tenantPath } from "../kit/hooks";
 import { type NavEntry, navEntries } from "./registry";
 
@@ -12,7 +12,7 @@ const SUPPORT = [...SET_UP, "history", "cdrs", "live-calls", "recordings", "regi
 const DESK = ["reception", "voicemail", "chat", "history", "recordings"];
 
 /** The pages of each role's daily work, by their path below the tenant. All other entries go under "Settings". */
-const DAILY: Record<Role, string[]> = {
+const DAILY: Record<Session["role"], string[]> = {
   operator: SUPPORT,
   reseller: SUPPORT,
   tenant_admin: [...SET_UP, ...DESK, "billing", "shop"],

@@ -6,6 +6,7 @@ export function CancelAddon(props: { tenant: string; name: string; title: string
   const { tenant, name, title, size } = props;
   return (
     <ConfirmButton
+      needs="DELETE /v1/tenants/{tenant}/addons/{key}"
       size={size}
       aria-label={t("Cancel add-on: {title}", { title })}
       title={t("Cancel {title}?", { title })}

@@ -9,6 +9,7 @@ export function NextPlan({ tenant, next }: { tenant: string; next?: Schemas["Nex
   const { title, starts } = next;
   const keep = (
     <ConfirmButton
+      needs="POST /v1/tenants/{tenant}/subscriptions/keep-plan"
       size="xs"
       danger={false}
       title={t("Cancel the change to {title}?", { title })}

@@ -1,7 +1,7 @@
 import { Button } from "@mantine/core";
 import { MessageSquare, Plus } from "lucide-react";
 import { useState } from "react";
-import { type Schemas, api } from "../api";
+import { type Schemas, api, useAllows } from "../api";
 import { badAmount } from "../carriers/checks";
 import { ConfirmButton, FieldRow, FormDialog, MoneyField, Section, SimpleTable } from "../kit";
 import { TextField, formatMoney, useForm } from "../kit";
@@ -45,7 +45,8 @@ function PriceDialog({ price, onClose, ...props }: Props & { price?: Price; onCl
 export function SmsPrices(props: Props) {
   const { sms, currency, markup } = props.deck;
   const [editing, setEditing] = useState<{ price?: Price }>();
-  const add = (
+  const mayEdit = useAllows("PUT /v1/rate-decks/{key}");
+  const add = mayEdit && (
     <Button leftSection={<Plus size={16} />} onClick={() => setEditing({})}>
       Add SMS price
     </Button>
@@ -68,11 +69,11 @@ export function SmsPrices(props: Props) {
         rows={sms ?? []}
         label="SMS prices"
         rowKey={(price) => price.prefix}
-        onRowClick={(price) => setEditing({ price })}
+        onRowClick={mayEdit ? (price) => setEditing({ price }) : undefined}
         columns={[
           { header: "Prefix", cell: ({ prefix }) => (prefix === "+" ? "All numbers" : prefix) },
           { header: "Price per part", align: "right", cell: (price) => formatMoney(price.per_part, currency, 6) },
-          { header: "", cell: remove },
+          mayEdit && { header: "", cell: remove },
         ]}
         empty={{
           icon: MessageSquare,

@@ -1,7 +1,7 @@
 import { Button } from "@mantine/core";
 import { type LucideIcon, Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { type ListPath, useCurrent } from "../api";
+import { type ListPath, type Operation, useAllows, useCurrent } from "../api";
 import { t } from "../i18n";
 import {
   type Column,
@@ -44,6 +44,9 @@ interface Props<Row, Values> {
   isPage?: boolean;
 }
 
+/** The operation on an item of the list. */
+const onItem = (method: "PUT" | "DELETE", list: ListPath) => `${method} ${list}/{key}` as Operation;
+
 function Editor<Row extends Values, Values extends object>(
   props: Props<Row, Values> & Wording & { row?: Row; onClose: () => void },
 ) {
@@ -59,7 +62,7 @@ function Editor<Row extends Values, Values extends object>(
   });
   const title = row ? texts.edit((props.labelOf ?? props.keyOf)(row)) : texts.add;
   return (
-    <FormDialog form={form} title={title} size="lg" onClose={onClose}>
+    <FormDialog form={form} needs={onItem("PUT", props.list)} title={title} size="lg" onClose={onClose}>
       {props.fields(form.values, !row, form)}
     </FormDialog>
   );
@@ -70,13 +73,14 @@ export function ResourceTable<Row extends Values, Values extends object = Row>(p
   const { list, label, description, icon, columns, keyOf } = props;
   const texts = textsOf(props);
   const [editing, setEditing] = useState<{ row?: Row }>();
-  const add = (
+  const add = useAllows(onItem("PUT", list)) && (
     <Button leftSection={<Plus size={16} />} onClick={() => setEditing({})}>
       {texts.add}
     </Button>
   );
   const remove = (row: Row) => (
     <ConfirmButton
+      needs={onItem("DELETE", list)}
       size="xs"
       title={texts.confirmDelete((props.labelOf ?? keyOf)(row))}
       message={props.removal}

@@ -2,7 +2,7 @@ import { Button, Checkbox, Group } from "@mantine/core";
 import { Trash2 } from "lucide-react";
 import { useState } from "react";
 import { useSearch } from "wouter";
-import { apiUrl, fetchAll, useIsFrozen, useSession } from "../api";
+import { apiUrl, fetchAll, useIsFrozen, useIsLimited, useSession } from "../api";
 import { t } from "../i18n";
 import { type Column, ConfirmButton, UrlTable, formatDateTime, formatNumber, useAction } from "../kit";
 import { tenantName } from "../kit/names";
@@ -32,8 +32,9 @@ function PurgeButton({ name, label, purge }: { name: string; label?: string; pur
 
 export function TrashTable({ url, actions, showsTenant = false }: Props) {
   const isOperator = useSession().role === "operator";
-  const isFrozen = useIsFrozen();
-  const mayActOn = (entry: Entry) => !isFrozen && (isOperator || !entry.needs_operator);
+  const isLimited = useIsLimited();
+  const isReadOnly = useIsFrozen() || isLimited;
+  const mayActOn = (entry: Entry) => !isReadOnly && (isOperator || !entry.needs_operator);
   const [selected, setSelected] = useState<Entry[]>([]);
   const deselect = (ids: number[]) => setSelected((before) => before.filter(({ id }) => !ids.includes(id)));
   const q = new URLSearchParams(useSearch()).get("q")?.trim() ?? "";
@@ -64,7 +65,7 @@ export function TrashTable({ url, actions, showsTenant = false }: Props) {
     { header: t("Deleted"), secondary: true, cell: (entry) => formatDateTime(entry.deleted) },
     { header: t("Deleted by"), secondary: true, cell: (entry) => entry.deleted_by?.replace(/^user:/, "") },
     { header: t("Kept until"), secondary: true, cell: (entry) => formatDateTime(entry.expires) },
-    !isFrozen && { header: "", cell: (entry) => (mayActOn(entry) ? buttons(entry) : t("Ask your provider")) },
+    !isReadOnly && { header: "", cell: (entry) => (mayActOn(entry) ? buttons(entry) : t("Ask your provider")) },
   ];
   const count = t("{count, plural, one {# item} other {# items}}", { count: selected.length });
   const toolbar =
@@ -96,7 +97,7 @@ export function TrashTable({ url, actions, showsTenant = false }: Props) {
       search={showsTenant ? t("Name, type, tenant or user") : t("Name, type or user")}
       rowKey={({ id }) => String(id)}
       columns={columns}
-      toolbar={!isFrozen && toolbar}
+      toolbar={!isReadOnly && toolbar}
       empty={{
         icon: Trash2,
         title: t("The trash is empty"),

@@ -40,7 +40,7 @@ export async function makeTenant(settings: Schemas["Tenant"] = {}): Promise<stri
 }
 
 export interface LoginOptions {
-  /** The user's tenant. Only an operator needs none. */
+  /** The user's tenant. The provider's own staff need none. */
   tenant?: string;
   /** Gives the user a softphone. */
   extension?: string;
@@ -53,9 +53,9 @@ export interface LoginOptions {
 /** Creates a user, and returns the user's e-mail address and API path. */
 export async function makeUser(role: Role, { tenant, extension, user }: LoginOptions = {}) {
   const email = user?.email ?? `${unique("pat")}@example.com`;
-  const isProvider = role === "operator" || role === "reseller";
+  const isProvider = !["user", "supervisor", "tenant_admin"].includes(role);
   const url = isProvider ? `/v1/users/${email}` : `/v1/tenants/${tenant}/users/${email}`;
-  const hasTenant = role === "reseller" || (isProvider && extension);
+  const hasTenant = isProvider && (role !== "operator" || extension);
   await api.put(url, { name: "Pat Morgan", role, extension, tenant: hasTenant ? tenant : undefined, ...user });
   return { email, url };
 }

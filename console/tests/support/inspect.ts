@@ -16,7 +16,7 @@ export async function settled(page: Page) {
 }
 
 /** Runs in the page. Text in `code`, `pre` and inputs may be technical. */
-function textFaults(): string[] {
+export function textFaults(): string[] {
   const patterns = {
     "raw id": /\b[0-9a-f]{24,}\b|\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-/,
     JSON: /[{[]\s*"|"\s*:\s*["\d[{]|\[object /,

@@ -6,6 +6,7 @@ import type { Role } from "../../src/api/types.ts";
 import { expect, test } from "../fixtures.ts";
 import { contrastFaults, overflowFaults, pageFaults, settled } from "../support/inspect.ts";
 import { makeSampleTenant } from "../support/sampleTenant.ts";
+import { walk } from "../support/walk.ts";
 
 const IS_FULL = process.env.CONSOLE_FULL === "1";
 const ROLES = process.env.CONSOLE_ROLES?.split(",");
@@ -58,47 +59,6 @@ async function inspect(page: Page): Promise<string[]> {
   return faults.map((fault) => `${name}: ${fault}`);
 }
 
-async function inspectTabs(page: Page): Promise<string[]> {
-  const faults = await inspect(page);
-  const tabs = page.getByRole("main").getByRole("tablist").first().getByRole("tab");
-  for (const tab of (await tabs.all()).slice(1)) {
-    await tab.click();
-    faults.push(...(await inspect(page)));
-  }
-  return faults;
-}
-
-/** Navigates as the console's links do, without loading the document again. */
-async function open(page: Page, path: string) {
-  await page.evaluate((to) => history.pushState(null, "", to), path);
-}
-
-const hrefs = (page: Page, selector: string) =>
-  page.locator(selector).evaluateAll((links) => links.map((link) => link.getAttribute("href") ?? ""));
-
-async function walk(page: Page): Promise<string[]> {
-  await settled(page);
-  const paths = new Set([...(await hrefs(page, "nav[aria-label=Main] [role=group] a")), "/account"]);
-  expect(paths.size, "pages in the sidebar").toBeGreaterThan(3);
-  const settings = [...paths].find((path) => path.endsWith("/all-settings"));
-  if (settings) {
-    expect(paths.size, "a tenant's sidebar is short").toBeLessThanOrEqual(15);
-    await open(page, settings);
-    await expect(page.getByRole("heading", { name: "Settings", exact: true })).toBeVisible();
-    for (const path of await hrefs(page, "main a.nav-link")) paths.add(path);
-  }
-  const lists = new Set(paths);
-  const faults: string[] = [];
-  for (const path of paths) {
-    await open(page, path);
-    await settled(page);
-    const [detail] = await hrefs(page, "main a.row-link");
-    if (detail && lists.has(path)) paths.add(detail);
-    faults.push(...(await inspectTabs(page)));
-  }
-  return faults;
-}
-
 let sample: Awaited<ReturnType<typeof makeSampleTenant>>;
 test.beforeAll(async () => {
   sample = await makeSampleTenant();
@@ -111,7 +71,7 @@ for (const { role, scope } of WALKS.filter(({ role }) => ROLES?.includes(role) ?
     const user = { operator: {}, reseller: { tenant: reseller } }[role as string] ?? { tenant, extension: "101" };
     const isVisitor = scope === "tenant" && !("extension" in user);
     await logIn(role, { ...user, path: isVisitor ? `/t/${tenant}` : "/" });
-    expect(await walk(page)).toEqual([]);
+    expect(await walk(page, inspect)).toEqual([]);
   });
 }
 

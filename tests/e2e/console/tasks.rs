@@ -76,6 +76,7 @@ specs! {
     shop: "shop" in start,
     sms: "sms" in start,
     speech: "speech" in start,
+    staff_roles: "staff-roles" in start,
     stir: "stir" in start,
     streams: "streams" in start,
     system: "system" in start,

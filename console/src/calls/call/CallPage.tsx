@@ -68,7 +68,7 @@ function useCall(tenant: string | undefined, id: string) {
     query: { filter: `id:${id}` },
     // Users get no events, and a party may join without one.
     every: cdrs.data?.length ? undefined : 2_000,
-    enabled: Boolean(tenant) || may("GET /v1/calls"),
+    enabled: may(tenant ? "GET /v1/tenants/{tenant}/calls" : "GET /v1/calls"),
   });
   const nameOf = useCalleeNames(cdrs.data?.[0]?.tenant ?? "");
   const attempts = (cdrs.data ?? [])

@@ -8,6 +8,7 @@ import { EntryDialog } from "../../customers/page/EntryDialog";
 import { t } from "../../i18n";
 import { DescriptionList, Section, formatDuration, formatMoney, formatPhone } from "../../kit";
 import { useName } from "../../kit/names";
+import { May } from "../../kit/rights";
 import type { Cdr } from "../display";
 
 const EXACT = 6;
@@ -19,8 +20,7 @@ function Margin({ cdr }: { cdr: Cdr }) {
   const rates = useAll("/v1/exchange-rates", { enabled: isForeign, live: false }).data;
   const reseller = useName("tenant", customer?.reseller ?? "");
   if (!customer || (isForeign && !rates)) return formatMoney(null, null);
-  if (customer.reseller)
-    return t("See the ledger of the reseller {reseller}, which pays for this call", { reseller });
+  if (customer.reseller) return t("See the ledger of the reseller {reseller}, which pays for this call", { reseller });
   const rateOf = (name: string) => Number(rates?.find((one) => one.name === name)?.rate);
   const [ours, theirs] = [cdr.currency, cdr.carrier_currency];
   const rate = isForeign ? rateOf(`${theirs}-${ours}`) || 1 / rateOf(`${ours}-${theirs}`) : 1;
@@ -34,9 +34,11 @@ export function Charges({ cdr }: { cdr: Cdr }) {
   const { tariff, currency } = cdr;
   const money = (amount?: string | null) => formatMoney(amount, currency, EXACT);
   const refund = (
-    <Button variant="default" onClick={() => setRefunding(true)}>
-      {t("Refund call")}
-    </Button>
+    <May to="POST /v1/tenants/{tenant}/ledger">
+      <Button variant="default" onClick={() => setRefunding(true)}>
+        {t("Refund call")}
+      </Button>
+    </May>
   );
   return (
     <Section

@@ -8,6 +8,7 @@ import { useMay } from "../../api";
 import { refreshed } from "../../api/cache";
 import { t } from "../../i18n";
 import { StatusBadge, useAction } from "../../kit";
+import { May } from "../../kit/rights";
 import { partyText } from "../display";
 import { type Leg, type PartyProps, failureOf, handOver, isMoving, toggle, usePartyRights } from "./actions";
 import { DtmfDialog, type PartyDialogProps, PlayDialog, TransferDialog } from "./dialogs";
@@ -127,7 +128,9 @@ export function PartyCard({ call, leg }: PartyProps) {
           <Text fw={600}>{name}</Text>
           <States leg={leg} />
         </Group>
-        <Actions call={call} leg={leg} />
+        <May to="POST /v1/tenants/{tenant}/calls/{id}/hold">
+          <Actions call={call} leg={leg} />
+        </May>
         {failure && (
           <Alert color="yellow" p="xs">
             {failure}

@@ -5,6 +5,7 @@ import { api, useAll } from "../../api";
 import { useOwnPrefix } from "../../customers/ownPrefix";
 import { DataTable, FormDialog, Page, PickerField } from "../../kit";
 import { formatDate, plural, useForm, useNavigate } from "../../kit";
+import { May } from "../../kit/rights";
 import { badName, tidyName } from "../checks";
 import { NameField } from "../fields";
 import { deckPath } from "../paths";
@@ -47,9 +48,11 @@ export default function DeckList() {
     : "What your carriers charge you, and what you charge customers.";
   const trunksOf = (deck: Deck) => trunks.filter((trunk) => trunk.rate_deck === deck.name).map(({ name }) => name);
   const add = (
-    <Button leftSection={<Plus size={16} />} onClick={adding.open}>
-      Add rate deck
-    </Button>
+    <May to="PUT /v1/rate-decks/{key}">
+      <Button leftSection={<Plus size={16} />} onClick={adding.open}>
+        Add rate deck
+      </Button>
+    </May>
   );
   return (
     <Page title="Rate decks" description={description} actions={add}>

@@ -18,6 +18,7 @@ export default function DeckPage() {
   const actions = query.data && (
     <>
       <ConfirmButton
+        needs="DELETE /v1/rate-decks/{key}"
         title={`Delete rate deck ${name}?`}
         message="Operators can restore it and its rates from the trash. A deck that is in use cannot be deleted."
         success="Rate deck deleted"

@@ -21,7 +21,7 @@ export function DeckSettings({ name, deck }: { name: string; deck: Deck }) {
   });
   return (
     <Box maw={820}>
-      <Form form={form}>
+      <Form needs="PUT /v1/rate-decks/{key}" form={form}>
         <Section title="Pricing">
           <FieldRow>
             <PickerField

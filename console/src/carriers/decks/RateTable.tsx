@@ -1,6 +1,7 @@
 import { Alert, Button, Group } from "@mantine/core";
 import { CalendarClock, Plus, TableProperties } from "lucide-react";
 import { useState } from "react";
+import { useAllows } from "../../api";
 import { type Column, DataTable, formatDateTime, plural, useUrlState } from "../../kit";
 import { destinationOf } from "../destination";
 import { PriceLookup } from "./PriceLookup";
@@ -29,7 +30,7 @@ export function RateTable({ name, deck }: { name: string; deck: Deck }) {
   const [at, setAt] = useUrlState("at");
   const next = query.data?.items.findLast(({ state }) => state === "coming");
   // While an imported version is in effect, the deck's own rates price no call.
-  const isEditable = query.isSuccess && !current && !at;
+  const isEditable = useAllows("PUT /v1/rate-decks/{key}") && query.isSuccess && !current && !at;
   const versions = (query.data?.items ?? []).map(({ since }) => ({ value: since, label: formatDateTime(since) }));
   const add = isEditable && (
     <Button variant="default" leftSection={<Plus size={15} />} onClick={() => setEditing({})}>

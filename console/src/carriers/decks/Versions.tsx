@@ -27,6 +27,7 @@ export function Versions({ name, deck }: { name: string; deck: Deck }) {
     if (state === "over" && !backdated_until) return null;
     return (
       <ConfirmButton
+        needs="DELETE /v1/rate-decks/{key}/versions/{version}"
         size="xs"
         title={`Withdraw the version of ${formatDateTime(since)}?`}
         message={consequence(version, hasOtherRates)}

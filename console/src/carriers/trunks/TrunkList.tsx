@@ -4,6 +4,7 @@ import { Link } from "wouter";
 import { PeriodSwitch, usePeriod } from "../../dashboard/period";
 import { type Totals, formatPdd, sum, useTraffic } from "../../dashboard/traffic";
 import { type Column, DataTable, Page, TextLink, formatDuration, formatPercent } from "../../kit";
+import { May } from "../../kit/rights";
 import { deckPath, trunkPath } from "../paths";
 import type { Trunk } from "./model";
 import { HealthBadge, RegistrationBadge, STATUS_POLL_MS, channelUse, outboundPrefixes } from "./status";
@@ -42,9 +43,11 @@ const columns = (traffic: (trunk: Trunk) => Totals): Column<Trunk>[] => [
 export default function TrunkList() {
   const rows = useTraffic("trunk", usePeriod()).data ?? [];
   const add = (
-    <Button component={Link} href="/trunks/new" leftSection={<Plus size={16} />}>
-      Add trunk
-    </Button>
+    <May to="PUT /v1/trunks/{key}">
+      <Button component={Link} href="/trunks/new" leftSection={<Plus size={16} />}>
+        Add trunk
+      </Button>
+    </May>
   );
   return (
     <Page

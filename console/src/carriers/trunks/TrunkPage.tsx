@@ -5,6 +5,7 @@ import { api, useGet } from "../../api";
 import { formatPdd } from "../../dashboard/traffic";
 import { ConfirmButton, DescriptionList, Loaded, Page, Section, StatusBadge, TextLink } from "../../kit";
 import { formatPercent, useNavigate, useParam } from "../../kit";
+import { May } from "../../kit/rights";
 import { TRUNKS, deckPath, trunkPath } from "../paths";
 import type { Trunk } from "./model";
 import { PRESETS } from "./presets";
@@ -88,6 +89,7 @@ export default function TrunkPage() {
   const actions = query.data && (
     <>
       <ConfirmButton
+        needs="DELETE /v1/trunks/{key}"
         title={`Delete trunk ${name}?`}
         message="New calls no longer use this trunk, and Tandem removes its registration. Its CDRs stay."
         success="Trunk deleted"
@@ -96,13 +98,17 @@ export default function TrunkPage() {
         Delete
       </ConfirmButton>
       {!query.data.teams && (
-        <Button component={Link} href={`${trunkPath(name)}/bill`} variant="default">
-          Check a bill
-        </Button>
+        <May to="POST /v1/trunks/{key}/reconciliation">
+          <Button component={Link} href={`${trunkPath(name)}/bill`} variant="default">
+            Check a bill
+          </Button>
+        </May>
       )}
-      <Button component={Link} href={`${trunkPath(name)}/edit`} leftSection={<Pencil size={15} />}>
-        Edit
-      </Button>
+      <May to="PUT /v1/trunks/{key}">
+        <Button component={Link} href={`${trunkPath(name)}/edit`} leftSection={<Pencil size={15} />}>
+          Edit
+        </Button>
+      </May>
     </>
   );
   const badge = query.data && <RegistrationBadge trunk={query.data} />;

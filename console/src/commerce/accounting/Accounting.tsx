@@ -17,6 +17,7 @@ import {
   useUrlState,
 } from "../../kit";
 import { tenantName } from "../../kit/names";
+import { May } from "../../kit/rights";
 import { CloseDialog, ClosedPeriods } from "./ClosedPeriods";
 import { TaxReport } from "./TaxReport";
 
@@ -106,15 +107,13 @@ function Balances({ query }: { query: Query }) {
 }
 
 function Receivables({ query }: { query: Query }) {
-  const ages = AGES.map(
-    ([field, header]): Column<Aged> => ({
-      header,
-      sort: field,
-      align: "right",
-      secondary: field !== "total",
-      cell: (row) => (Number(row[field]) === 0 ? null : formatAmount(row[field], row.currency)),
-    }),
-  );
+  const ages = AGES.map(([field, header]): Column<Aged> => ({
+    header,
+    sort: field,
+    align: "right",
+    secondary: field !== "total",
+    cell: (row) => (Number(row[field]) === 0 ? null : formatAmount(row[field], row.currency)),
+  }));
   return (
     <>
       <Text size="sm" c="dimmed">
@@ -152,9 +151,11 @@ export default function Accounting() {
       title="Accounting"
       description="Documents and payments count on their date in the issuer's time zone, and charges in the customer's."
       actions={
-        <Button variant="default" leftSection={<Lock size={16} />} onClick={() => setClosing(true)}>
-          Close a period
-        </Button>
+        <May to="POST /v1/closed-periods">
+          <Button variant="default" leftSection={<Lock size={16} />} onClick={() => setClosing(true)}>
+            Close a period
+          </Button>
+        </May>
       }
     >
       <Group gap="sm" align="flex-end">

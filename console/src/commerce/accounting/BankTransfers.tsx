@@ -13,6 +13,7 @@ import {
   useAction,
   useForm,
 } from "../../kit";
+import { May } from "../../kit/rights";
 import { toOptions } from "../fields";
 import { StatementDialog } from "./StatementDialog";
 import { Outcome, STATES, TRANSFER_COLUMNS, type Transfer } from "./transfer";
@@ -54,13 +55,17 @@ function Actions({ transfer: { id, state }, onAssign }: { transfer: Transfer; on
   if (state === "booked") return null;
   return (
     <Group gap={4} justify="flex-end">
-      <Button size="xs" variant="default" onClick={onAssign}>
-        Assign
-      </Button>
-      {state === "unassigned" && (
-        <Button size="xs" variant="default" loading={ignoring.isPending} onClick={() => ignoring.run()}>
-          Ignore
+      <May to="POST /v1/bank-transfers/{id}/assign">
+        <Button size="xs" variant="default" onClick={onAssign}>
+          Assign
         </Button>
+      </May>
+      {state === "unassigned" && (
+        <May to="POST /v1/bank-transfers/{id}/ignore">
+          <Button size="xs" variant="default" loading={ignoring.isPending} onClick={() => ignoring.run()}>
+            Ignore
+          </Button>
+        </May>
       )}
     </Group>
   );
@@ -70,9 +75,11 @@ export default function BankTransfers() {
   const [isImporting, setImporting] = useState(false);
   const [assigned, setAssigned] = useState<Transfer>();
   const importButton = (
-    <Button leftSection={<Upload size={15} />} onClick={() => setImporting(true)}>
-      Import statement
-    </Button>
+    <May to="POST /v1/bank-statements">
+      <Button leftSection={<Upload size={15} />} onClick={() => setImporting(true)}>
+        Import statement
+      </Button>
+    </May>
   );
   return (
     <Page

@@ -25,7 +25,7 @@ function PriceDialog({ item, currency, onClose }: { item: Item; currency: string
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`Prices of ${item.title}`} onClose={onClose}>
+    <FormDialog needs={`PUT ${PATH}`} form={form} title={`Prices of ${item.title}`} onClose={onClose}>
       <Text size="sm" c="dimmed">
         An empty field means the list price. A new monthly fee applies from next month.
       </Text>

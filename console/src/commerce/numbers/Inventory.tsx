@@ -1,10 +1,11 @@
 import { Button } from "@mantine/core";
 import { Hash } from "lucide-react";
 import { Link } from "wouter";
-import { type Schemas, api } from "../../api";
+import { type Schemas, api, useMay } from "../../api";
 import { ConfirmButton, DataTable, Page, PageTabs, StatusBadge, TextLink, type Tone } from "../../kit";
 import { formatDate, formatMoney, formatPhone, tenantPath } from "../../kit";
 import { tenantName } from "../../kit/names";
+import { May } from "../../kit/rights";
 import { stateOptions } from "../../shop/states";
 import { SetupSteps } from "../SetupSteps";
 import { InventoryReport } from "./InventoryReport";
@@ -36,6 +37,7 @@ function customerOf({ tenant, state, number }: Entry) {
 const endAging = ({ number, state, range }: Entry) =>
   state === "aging" && (
     <ConfirmButton
+      needs="POST /v1/inventory/{number}/end-aging"
       size="xs"
       title={`End the ageing of ${formatPhone(number)}?`}
       message={
@@ -78,23 +80,30 @@ const Numbers = () => (
       description:
         "Add a range of your own numbers. Numbers that customers buy from a supplier or port in also appear here.",
       action: (
-        <Button component={Link} href="/inventory?tab=ranges">
-          Go to ranges
-        </Button>
+        <May to="GET /v1/number-ranges">
+          <Button component={Link} href="/inventory?tab=ranges">
+            Go to ranges
+          </Button>
+        </May>
       ),
     }}
   />
 );
 
 export default function Inventory() {
+  const may = useMay();
   return (
     <Page title="Number inventory" description="All numbers that you hold, whether a customer has them or not.">
       <SetupSteps />
       <PageTabs
         tabs={[
           { value: "numbers", label: "Numbers", content: <Numbers /> },
-          { value: "ranges", label: "Ranges", content: <Ranges /> },
-          { value: "report", label: "Cost and suppliers", content: <InventoryReport /> },
+          may("GET /v1/number-ranges") && { value: "ranges", label: "Ranges", content: <Ranges /> },
+          may("GET /v1/reports/inventory") && {
+            value: "report",
+            label: "Cost and suppliers",
+            content: <InventoryReport />,
+          },
         ]}
       />
     </Page>

@@ -1,5 +1,5 @@
 import { ArrowRightLeft } from "lucide-react";
-import { type Schemas, useSession } from "../../api";
+import { type Schemas, useAllows, useSession } from "../../api";
 import {
   DataTable,
   Page,
@@ -25,6 +25,7 @@ const stateOf = ({ state, cancelling }: Port) =>
   cancelling ? <StatusBadge tone="warning">Cancelling</StatusBadge> : <StateBadge of={PORT_STATES} state={state} />;
 
 export default function PortOrders() {
+  const mayOpen = useAllows("GET /v1/tenants/{tenant}/port-orders");
   const [now, isOperator] = [useNow(10_000), useSession().role === "operator"];
   return (
     <Page title="Port orders" description="The numbers that your customers move from or to another provider.">
@@ -39,7 +40,7 @@ export default function PortOrders() {
         ]}
         csv={["id", "reference", "created", "tenant", "direction", "state", "numbers", "foc", "supplier"]}
         rowKey={(port) => port.id}
-        rowHref={(port) => tenantPath(port.tenant, "port-orders", port.id)}
+        rowHref={mayOpen ? (port) => tenantPath(port.tenant, "port-orders", port.id) : undefined}
         columns={[
           { header: "Numbers", cell: numbersOf },
           { header: "Order", cell: (port) => port.reference },

@@ -2,7 +2,7 @@
 
 import { Button, SimpleGrid } from "@mantine/core";
 import { Suspense, lazy, useState } from "react";
-import { type Schemas, isProvider, useGet, useMay, useSession, useTenant } from "../../api";
+import { type Schemas, isProvider, useAllows, useGet, useMay, useSession, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
 import { Loaded, Loading, Page, PageTabs, Stat, StatGrid, TextLink, formatAmount, tenantPath } from "../../kit";
 import { labelOf, useName } from "../../kit/names";
@@ -150,6 +150,7 @@ function Content({ customer, account }: { customer: Customer; account?: Account 
 export default function CustomerPage() {
   const [tenant, session] = [useTenant(), useSession()];
   const manages = useManages(tenant);
+  const mayBook = useAllows("POST /v1/tenants/{tenant}/ledger");
   const customer = useGet("/v1/tenants/{tenant}", { path: { tenant } });
   const { domain, timezone, reseller, account: terms } = customer.data ?? {};
   const read = useGet("/v1/tenants/{tenant}/account", { path: { tenant }, enabled: Boolean(terms) });
@@ -167,9 +168,9 @@ export default function CustomerPage() {
       badge={standing !== "active" && <StandingBadge standing={standing} />}
       description={facts.filter(Boolean).join(" · ")}
       breadcrumbs={isProvider(session) ? [{ label: t("Customers"), href: "/customers" }] : undefined}
-      actions={manages && account && <EntryButtons tenant={tenant} account={account} />}
+      actions={manages && mayBook && account && <EntryButtons tenant={tenant} account={account} />}
     >
-      <Suspense>{session.role === "tenant_admin" && <SetupCard />}</Suspense>
+      <Suspense>{session.role === "tenant_admin" && !session.viewed && <SetupCard />}</Suspense>
       <Loaded query={customer}>{(data) => <Content customer={data} account={account} />}</Loaded>
     </Page>
   );

@@ -7,6 +7,7 @@ import { type Schemas, useSession } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, TextLink, formatAmount, formatDateTime, formatMoney, formatPhone, humanize } from "../../kit";
 import { tenantPath } from "../../kit";
+import { May } from "../../kit/rights";
 import { RerateDialog } from "./RerateDialog";
 
 type Entry = Schemas["LedgerEntryView"];
@@ -54,9 +55,11 @@ function RerateButton(props: { tenant: string }) {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <Button variant="default" onClick={() => setOpen(true)}>
-        {t("Re-rate calls")}
-      </Button>
+      <May to="POST /v1/tenants/{tenant}/rerate">
+        <Button variant="default" onClick={() => setOpen(true)}>
+          {t("Re-rate calls")}
+        </Button>
+      </May>
       {isOpen && <RerateDialog {...props} onClose={() => setOpen(false)} />}
     </>
   );

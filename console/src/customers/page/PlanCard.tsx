@@ -4,6 +4,7 @@ import { api, useGet, useMay } from "../../api";
 import { t } from "../../i18n";
 import { DescriptionList, FormDialog, Section, formatMoney, useForm } from "../../kit";
 import { labelOf } from "../../kit/names";
+import { May } from "../../kit/rights";
 import { CLASS_OPTIONS, type Customer, DEFAULT_CLASSES, useManages, useOffers } from "../account";
 import { PricingFields, planSummary } from "../fields/PricingFields";
 import { useStanding } from "../standing/StandingBadge";
@@ -40,9 +41,11 @@ export function PlanCard({ customer }: { customer: Customer }) {
   const limit = (amount?: string | null) => (amount ? formatMoney(amount, currency) : t("No limit"));
   const allowed = CLASS_OPTIONS.filter(({ value }) => (account?.allow ?? DEFAULT_CLASSES).some((one) => one === value));
   const change = (
-    <Button size="xs" variant="default" onClick={() => setOpen(true)}>
-      {account ? t("Change plan") : t("Start charging")}
-    </Button>
+    <May to="PUT /v1/tenants/{tenant}">
+      <Button size="xs" variant="default" onClick={() => setOpen(true)}>
+        {account ? t("Change plan") : t("Start charging")}
+      </Button>
+    </May>
   );
   return (
     <Section title={t("Plan")} description={account ? note : t("Calls are not charged.")} actions={manages && change}>

@@ -31,7 +31,13 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
   const isResold = Boolean(prefix || plan.reseller);
   const included = bases.find((one) => one.name === base)?.features ?? [];
   return (
-    <FormDialog form={form} size="lg" title={isNew ? "Add plan" : `Plan ${plan.title || plan.name}`} onClose={onClose}>
+    <FormDialog
+      needs="PUT /v1/plans/{key}"
+      form={form}
+      size="lg"
+      title={isNew ? "Add plan" : `Plan ${plan.title || plan.name}`}
+      onClose={onClose}
+    >
       <FieldRow>
         <TextField name="name" label="Name" placeholder="business" disabled={!isNew} required data-autofocus />
         <PickerField name="currency" kind="currency" label="Currency" required />

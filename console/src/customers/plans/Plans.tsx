@@ -5,6 +5,7 @@ import { api, useGet } from "../../api";
 import { SetupSteps } from "../../commerce/SetupSteps";
 import { type Column, ConfirmButton, DataTable, Loaded, Page, Section, SimpleTable, StatusBadge } from "../../kit";
 import { formatMoney, formatNumber, humanize } from "../../kit";
+import { May } from "../../kit/rights";
 import { CLASS_OPTIONS, type Plan } from "../account";
 import { useOwnPrefix } from "../ownPrefix";
 import { FEATURES } from "../planFeatures";
@@ -41,6 +42,7 @@ const DESCRIPTION = "A plan has a monthly fee, and can include free minutes and 
 function DeletePlan({ name = "", title }: Plan) {
   return (
     <ConfirmButton
+      needs="DELETE /v1/plans/{key}"
       size="xs"
       title={`Delete the plan ${title || name}?`}
       message="A plan can be deleted only while no customer has it."
@@ -76,9 +78,11 @@ export default function Plans() {
   const isReseller = useOwnPrefix() !== "";
   const [open, setOpen] = useState<Plan>();
   const add = (
-    <Button leftSection={<Plus size={16} />} onClick={() => setOpen(NEW_PLAN)}>
-      Add plan
-    </Button>
+    <May to="PUT /v1/plans/{key}">
+      <Button leftSection={<Plus size={16} />} onClick={() => setOpen(NEW_PLAN)}>
+        Add plan
+      </Button>
+    </May>
   );
   return (
     <Page title="Plans" description={DESCRIPTION} actions={add}>

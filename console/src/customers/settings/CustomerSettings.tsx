@@ -68,7 +68,7 @@ function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
   });
   const { domain, account, currency } = form.values;
   return (
-    <Form form={form} readOnly={readOnly}>
+    <Form needs="PUT /v1/tenants/{tenant}" form={form} readOnly={readOnly}>
       <Section title={t("General")}>
         <TextField name="domain" label={t("SIP domain")} required />
         {domain !== saved.domain && <DomainConfirmation />}

@@ -5,6 +5,7 @@ import { type ReactNode, useState } from "react";
 import { api, useSession } from "../../api";
 import { ConfirmButton, DescriptionList, Section, formatAmount, formatDate, humanize, plural } from "../../kit";
 import { useName } from "../../kit/names";
+import { May } from "../../kit/rights";
 import { StandingBadge, type StandingView } from "./StandingBadge";
 import { HOLDS, HoldDialog, PostponeDialog, postponeDunning } from "./dialogs";
 
@@ -70,9 +71,11 @@ function Freeze({ tenant, view: { freeze, frozen } }: Props) {
     return (
       <Line text={frozen ? "Frozen by the termination" : "Allowed"}>
         {!frozen && (
-          <Button {...SMALL} onClick={() => setOpen(true)}>
-            Freeze
-          </Button>
+          <May to="POST /v1/tenants/{tenant}/standing/freeze">
+            <Button {...SMALL} onClick={() => setOpen(true)}>
+              Freeze
+            </Button>
+          </May>
         )}
         {isOpen && <HoldDialog tenant={tenant} action="freeze" onClose={() => setOpen(false)} />}
       </Line>
@@ -82,6 +85,7 @@ function Freeze({ tenant, view: { freeze, frozen } }: Props) {
     <Line text={`Frozen on ${formatDate(freeze.since)}${freeze.reason ? `: ${freeze.reason}` : ""}`}>
       {mayLift && (
         <ConfirmButton
+          needs="POST /v1/tenants/{tenant}/standing/unfreeze"
           size="xs"
           danger={false}
           title={`Unfreeze ${who}?`}
@@ -103,6 +107,7 @@ function Dunning({ tenant, view: { dunning, dunning_postponed_until: until } }: 
     <Line text={until ? `Postponed until ${formatDate(until)}` : step}>
       {until ? (
         <ConfirmButton
+          needs="POST /v1/tenants/{tenant}/standing/postpone-dunning"
           size="xs"
           danger={false}
           title="End the postponement?"
@@ -113,9 +118,11 @@ function Dunning({ tenant, view: { dunning, dunning_postponed_until: until } }: 
           End postponement
         </ConfirmButton>
       ) : (
-        <Button {...SMALL} onClick={() => setOpen(true)}>
-          Postpone dunning
-        </Button>
+        <May to="POST /v1/tenants/{tenant}/standing/postpone-dunning">
+          <Button {...SMALL} onClick={() => setOpen(true)}>
+            Postpone dunning
+          </Button>
+        </May>
       )}
       {isOpen && <PostponeDialog tenant={tenant} onClose={() => setOpen(false)} />}
     </Line>
@@ -134,6 +141,7 @@ function Probation({ tenant, view }: Props) {
   return (
     <Line text={probationText(view)}>
       <ConfirmButton
+        needs="POST /v1/tenants/{tenant}/standing/lift-probation"
         size="xs"
         danger={false}
         title={`Lift the probation of ${who}?`}
@@ -156,7 +164,13 @@ export function StandingCard({ isInvoiced, ...props }: Props & { isInvoiced: boo
     <Section
       title="Standing"
       description={isLocked && "Your provider has set this standing, so only your provider can change it."}
-      actions={!isLocked && <HoldButtons {...props} />}
+      actions={
+        !isLocked && (
+          <May to="POST /v1/tenants/{tenant}/standing/resume">
+            <HoldButtons {...props} />
+          </May>
+        )
+      }
     >
       <DescriptionList
         items={[

@@ -1,14 +1,13 @@
 import { PhoneForwarded } from "lucide-react";
 import type { ReactElement } from "react";
-import { useMay, useTenant } from "../../api";
+import { ownExtension, useMay, useSession, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { EmptyState, Page, Picker, Section, useUrlState } from "../../kit";
 import { CallHandlingForm } from "../CallHandlingForm";
-import { useTenantPhone } from "../useTenantPhone";
 
 export default function CallHandlingPage(): ReactElement {
   const tenant = useTenant();
-  const own = useTenantPhone(tenant)?.extension;
+  const own = ownExtension(useSession(), tenant);
   const isAdmin = useMay()("PUT /v1/tenants/{tenant}/extensions/{key}");
   const [chosen, choose] = useUrlState("extension", own);
   const extension = isAdmin ? chosen : own;

@@ -5,6 +5,7 @@ import { type Schemas, api, useSession } from "../../api";
 import { t } from "../../i18n";
 import { SimpleTable, StatusBadge, type Tone, formatDuration, formatPercent, humanize, useAction } from "../../kit";
 import { useNames } from "../../kit/names";
+import { May } from "../../kit/rights";
 import { useFeatureCodes } from "../../pbx/codes/useFeatureCodes";
 import { Timer } from "../../phone/Timer";
 import { useTenantPhone } from "../useTenantPhone";
@@ -114,7 +115,14 @@ export function Agents({ tenant, agents, today = {} }: Props): ReactElement {
           ...figure,
           cell: ({ extension }) => formatPercent(today[extension]?.occupancy_percent),
         },
-        { header: "", cell: (agent) => <Actions tenant={tenant} agent={agent} /> },
+        {
+          header: "",
+          cell: (agent) => (
+            <May to="PUT /v1/tenants/{tenant}/agents/{extension}">
+              <Actions tenant={tenant} agent={agent} />
+            </May>
+          ),
+        },
       ]}
     />
   );

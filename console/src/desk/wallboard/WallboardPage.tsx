@@ -2,7 +2,7 @@ import { Button, SegmentedControl } from "@mantine/core";
 import { Headset } from "lucide-react";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
-import { useAll, useGet, useMay, useTenant } from "../../api";
+import { useAll, useGet, useMay, useMayAdminister, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { EmptyState, Loaded, Page, Section, tenantPath, useUrlState } from "../../kit";
 import { Agents } from "./Agents";
@@ -13,7 +13,7 @@ import { QueueSection } from "./QueueSection";
 const POLL_MS = 2_000;
 
 function NoAgents({ tenant, seesQueues }: { tenant: string; seesQueues: boolean }): ReactElement {
-  const mayCreate = useMay()("PUT /v1/tenants/{tenant}/queues/{key}");
+  const mayCreate = useMayAdminister("PUT /v1/tenants/{tenant}/queues/{key}");
   const action = (
     <Button component={Link} href={tenantPath(tenant, "queues")}>
       {t("Go to queues")}
@@ -61,12 +61,7 @@ export default function WallboardPage(): ReactElement {
         {(agents) => (
           <>
             {queues.map(({ name = "" }) => (
-              <QueueSection
-                key={name}
-                {...{ tenant, name, agents }}
-                figures={today?.queues}
-                days={Number(period)}
-              />
+              <QueueSection key={name} {...{ tenant, name, agents }} figures={today?.queues} days={Number(period)} />
             ))}
             <MonitorBar tenant={tenant} agents={agents} />
             {agents.length === 0 ? (

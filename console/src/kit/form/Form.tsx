@@ -1,7 +1,8 @@
 import { Alert, Button, Group, Modal, SimpleGrid, Stack, Text } from "@mantine/core";
 import { type FormEvent, type ReactNode, createContext, useContext, useEffect, useRef } from "react";
 import { EditConflict, errorText } from "../../api/error";
-import { useIsFrozen } from "../../api/session";
+import { useAllows, useIsFrozen } from "../../api/session";
+import type { Operation } from "../../api/types";
 import { t, verbatim } from "../../i18n";
 import { ErrorAlert, FailedReads } from "../states";
 import { getPath } from "./paths";
@@ -55,6 +56,8 @@ interface FormProps {
   onCancel?: () => void;
   /** Disables all fields, for a role that may only read. */
   readOnly?: boolean;
+  /** The operation that saves. The form is read-only for a role without it. */
+  needs?: Operation;
   /** Keeps the form usable for a frozen tenant, because it only reads, pays or concerns the login. */
   worksWhenFrozen?: boolean;
   children: ReactNode;
@@ -63,7 +66,7 @@ interface FormProps {
 export function Form(props: FormProps) {
   const { form, submitLabel = t("Save"), danger, onCancel, worksWhenFrozen, children } = props;
   const isFrozen = useIsFrozen() && !worksWhenFrozen;
-  const readOnly = isFrozen || props.readOnly;
+  const readOnly = !useAllows(props.needs) || isFrozen || props.readOnly;
   const onSubmit = (event: FormEvent) => {
     event.preventDefault();
     // React bubbles the event from a dialog's form to the form that rendered the dialog.

@@ -1,7 +1,7 @@
 // The options of each kind of picker.
 
 import { useDebouncedValue } from "@mantine/hooks";
-import { type ListPage, apiUrl, useAll, useGet, useSession, useTenant, useUrl } from "../../api";
+import { type ListPage, apiUrl, useAll, useAllows, useGet, useSession, useTenant, useUrl } from "../../api";
 import { language } from "../../i18n";
 import { formatPhone } from "../format";
 import { withoutGrouping } from "../search";
@@ -29,7 +29,7 @@ const LISTS = {
   trunk: "/v1/trunks",
   rateDeck: "/v1/rate-decks",
   plan: "/v1/plans",
-};
+} as const;
 
 const displayName = (type: Intl.DisplayNamesType) => new Intl.DisplayNames(language, { type });
 
@@ -83,7 +83,8 @@ export function usePickerOptions(kind: PickerKind, search: string, ownTenant?: s
   const pageTenant = useTenant();
   const path = { tenant: ownTenant ?? pageTenant };
   const offer = useSession().role === "reseller" ? OFFERS[kind] : undefined;
-  const list = isRemote(kind) && !offer ? apiUrl(LISTS[kind], { path, query: { limit: PAGE_SIZE } }) : "";
+  const isReadable = useAllows(isRemote(kind) ? `GET ${LISTS[kind]}` : undefined);
+  const list = isRemote(kind) && !offer && isReadable ? apiUrl(LISTS[kind], { path, query: { limit: PAGE_SIZE } }) : "";
   const [q] = useDebouncedValue(withoutGrouping(search.split(" – ")[0] ?? ""), 200);
   const first = useUrl<ListPage<Item>>(list, { enabled: list !== "", live: false });
   const canSearch = q !== "" && Boolean(first.data?.next_cursor);

@@ -1,7 +1,7 @@
 import { Button } from "@mantine/core";
 import { Phone, Plus } from "lucide-react";
 import { useState } from "react";
-import { useMay, useTenant } from "../../api";
+import { useMayAdminister, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, formatPhone, tenantPath } from "../../kit";
 import { PeopleButtons } from "../people/PeopleButtons";
@@ -19,7 +19,7 @@ export default function ExtensionList() {
   const tenant = useTenant();
   const numbers = useNumbers().data;
   const [isAdding, setAdding] = useState(false);
-  const add = useMay()(`PUT ${EXTENSION}`) && (
+  const add = useMayAdminister(`PUT ${EXTENSION}`) && (
     <>
       <Button variant="default" leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
         {t("Add extension")}

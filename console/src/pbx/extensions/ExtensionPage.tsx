@@ -1,7 +1,7 @@
 import { Button } from "@mantine/core";
 import { Suspense, lazy } from "react";
 import { Link } from "wouter";
-import { api, useGet, useMay, useTenant } from "../../api";
+import { api, useGet, useIsLimited, useMay, useSession, useTenant } from "../../api";
 import { CallHandlingForm } from "../../desk/CallHandlingForm";
 import { t } from "../../i18n";
 import { Loaded, Loading, Page, PageTabs, tenantPath, useParam } from "../../kit";
@@ -14,9 +14,12 @@ const PhoneSetup = lazy(() => import("./PhoneSetup").then((module) => ({ default
 
 export default function ExtensionPage() {
   const [tenant, number] = [useTenant(), useParam("number")];
+  const { role } = useSession();
   const path = { tenant, key: number };
   const query = useGet(EXTENSION, { path });
-  const mayEdit = useMay()(`PUT ${EXTENSION}`);
+  const [may, isLimited] = [useMay(), useIsLimited()];
+  const mayEdit = may(`PUT ${EXTENSION}`) && !isLimited;
+  const seesHandling = isLimited ? may("GET /v1/tenants/{tenant}/reach/{extension}") && role !== "supervisor" : mayEdit;
   const actions = (
     <>
       {mayEdit && (
@@ -45,7 +48,7 @@ export default function ExtensionPage() {
           <PageTabs
             tabs={[
               { value: "settings", label: t("Settings"), content: <ExtensionSettings extension={extension} /> },
-              mayEdit && {
+              seesHandling && {
                 value: "handling",
                 label: t("Call handling"),
                 content: <CallHandlingForm tenant={tenant} extension={number} />,

@@ -16,6 +16,7 @@ import {
   useForm,
 } from "../../kit";
 import { formatPhone } from "../../kit";
+import { AdminFields } from "../../kit/rights";
 import { useFeatureCodes } from "../codes/useFeatureCodes";
 import { DtmfTonesSwitch } from "../DtmfTonesSwitch";
 import { AccessFields } from "../mailboxes/AccessFields";
@@ -30,7 +31,10 @@ import { Permissions } from "./Permissions";
 function CallerId() {
   const label = t("Outbound caller ID");
   const { value = "", ...field } = useField<string>("caller_id", { label });
-  const dids = (useNumbers().data ?? []).map(({ number = "" }) => number).filter(isDid).map(formatPhone);
+  const dids = (useNumbers().data ?? [])
+    .map(({ number = "" }) => number)
+    .filter(isDid)
+    .map(formatPhone);
   const description = t("Defaults to the extension's own DID, or else to the main number.");
   return (
     <Autocomplete {...{ label, description, value }} {...field} placeholder={t("Default")} limit={50} data={dids} />
@@ -71,26 +75,30 @@ function Advanced() {
   const auth = useField<Extension["auth"]>("auth");
   return (
     <Section title={t("Advanced")}>
-      <SwitchField
-        name="srtp"
-        label={t("Offer SRTP")}
-        description={t("Encrypts the audio of calls to this extension. Use it with TLS.")}
-      />
+      <AdminFields>
+        <SwitchField
+          name="srtp"
+          label={t("Offer SRTP")}
+          description={t("Encrypts the audio of calls to this extension. Use it with TLS.")}
+        />
+      </AdminFields>
       <DtmfTonesSwitch />
-      <Switch
-        label={t("Use MD5 authentication only")}
-        description={t("For phones and gateways that fail when SHA-256 is offered.")}
-        checked={auth.value === "md5"}
-        onChange={(event) => auth.onChange(event.currentTarget.checked ? "md5" : undefined)}
-      />
-      <PickerField
-        name="guest"
-        kind="extension"
-        label={t("Hot-desk guest")}
-        description={t("The colleague who is logged in at this extension's phones.")}
-        placeholder={t("Nobody")}
-      />
-      {useSession().role === "operator" && <SchemaFields schema="Extension" only={["pbx"]} />}
+      <AdminFields>
+        <Switch
+          label={t("Use MD5 authentication only")}
+          description={t("For phones and gateways that fail when SHA-256 is offered.")}
+          checked={auth.value === "md5"}
+          onChange={(event) => auth.onChange(event.currentTarget.checked ? "md5" : undefined)}
+        />
+        <PickerField
+          name="guest"
+          kind="extension"
+          label={t("Hot-desk guest")}
+          description={t("The colleague who is logged in at this extension's phones.")}
+          placeholder={t("Nobody")}
+        />
+        {useSession().role === "operator" && <SchemaFields schema="Extension" only={["pbx"]} />}
+      </AdminFields>
     </Section>
   );
 }
@@ -117,7 +125,9 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
         <Section title={t("General")}>
           <TextField name="name" label={t("Display name")} />
           <FieldRow>
-            <CallerId />
+            <AdminFields>
+              <CallerId />
+            </AdminFields>
             <TextField
               name="group"
               label={t("Pickup group")}
@@ -125,23 +135,27 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
               placeholder={t("None")}
             />
           </FieldRow>
-          <TextField
-            name="mobile"
-            type="tel"
-            label={t("Mobile number")}
-            description={t("The user moves a live call there with *40. The extension pays for that call.")}
-            placeholder={t("None")}
-          />
+          <AdminFields>
+            <TextField
+              name="mobile"
+              type="tel"
+              label={t("Mobile number")}
+              description={t("The user moves a live call there with *40. The extension pays for that call.")}
+              placeholder={t("None")}
+            />
+          </AdminFields>
           <SwitchField
             name="unlisted"
             label={t("Hide from dial-by-name")}
             description={t("Callers who know the extension can still dial it.")}
           />
         </Section>
-        <EmergencySection saved={extension} />
-        <Voicemail />
-        <Permissions />
-        <Logins />
+        <AdminFields>
+          <EmergencySection saved={extension} />
+          <Voicemail />
+          <Permissions />
+          <Logins />
+        </AdminFields>
         <Advanced />
       </Form>
     </>

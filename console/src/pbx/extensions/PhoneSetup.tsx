@@ -1,8 +1,9 @@
 import { Button, Group, Text } from "@mantine/core";
 import { useState } from "react";
-import { api, useAll, useMay, useTenant } from "../../api";
+import { api, useAll, useMayAdminister, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { FormDialog, SecretField, Section, TextLink, formatMac, tenantPath, useForm } from "../../kit";
+import { May } from "../../kit/rights";
 import { LinkCreator } from "../LinkCreator";
 import { AppCode } from "../phones/MobileApp";
 import { APP_VENDOR, modelLabel } from "../phones/models";
@@ -77,7 +78,7 @@ function DeskPhones({ number }: { number: string }) {
 
 export function PhoneSetup({ extension }: { extension: Extension }) {
   const number = extension.number ?? "";
-  const mayEdit = useMay()(`PUT ${EXTENSION}`);
+  const mayEdit = useMayAdminister(`PUT ${EXTENSION}`);
   const [password, setPassword] = useState<string>();
   const [isResetting, setResetting] = useState(false);
   const reset = mayEdit && (
@@ -108,7 +109,9 @@ export function PhoneSetup({ extension }: { extension: Extension }) {
         </Section>
       )}
       {mayEdit && <DeskPhones number={number} />}
-      <Registrations number={number} />
+      <May to="GET /v1/tenants/{tenant}/registrations">
+        <Registrations number={number} />
+      </May>
       {isResetting && <PasswordDialog extension={extension} onSet={setPassword} onClose={() => setResetting(false)} />}
     </>
   );

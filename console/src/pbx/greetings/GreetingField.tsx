@@ -6,6 +6,7 @@ import { t } from "../../i18n";
 import { type Option, SearchSelect, useAction } from "../../kit";
 import { dropdownOf } from "../../kit/failures";
 import { labelOf } from "../../kit/names";
+import { May } from "../../kit/rights";
 import { isCachedSpeech, promptUrl, useSpeech } from "../../speech/shared";
 import { isDocument } from "../names";
 import { BUILT_IN, HOLD_MUSIC } from "./builtIn";
@@ -54,10 +55,12 @@ function PlayButton({ source }: { source?: () => Promise<string> }) {
 function options(own: Option[], chosen?: string | null, isTenantsMusic = false) {
   const uploaded = own.map(({ value }) => value);
   const offered = BUILT_IN.filter(({ name }) => !isTenantsMusic || name === HOLD_MUSIC);
-  const builtIn = offered.filter(({ name }) => !uploaded.includes(name)).map(({ name, label }) => ({
-    value: name,
-    label,
-  }));
+  const builtIn = offered
+    .filter(({ name }) => !uploaded.includes(name))
+    .map(({ name, label }) => ({
+      value: name,
+      label,
+    }));
   const isListed = !chosen || uploaded.includes(chosen) || builtIn.some(({ value }) => value === chosen);
   return [
     { group: t("Your greetings"), items: own },
@@ -84,7 +87,9 @@ export function GreetingField({ tenant, value, onChange, isTenantsMusic, ...inpu
   const withButtons = (select: ReactNode) => (
     <Group gap={6} wrap="nowrap" align="flex-start">
       <div style={{ flex: 1, minWidth: 0 }}>{select}</div>
-      <PlayButton key={name} source={source} />
+      <May to="GET /v1/tenants/{tenant}/objects/{name}">
+        <PlayButton key={name} source={source} />
+      </May>
       {mayAdd && (
         <Tooltip label={t("Upload or record")}>
           <ActionIcon

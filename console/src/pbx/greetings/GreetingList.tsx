@@ -14,6 +14,7 @@ import {
   useAction,
 } from "../../kit";
 import { labelOf } from "../../kit/names";
+import { May } from "../../kit/rights";
 import { isCachedSpeech } from "../../speech/shared";
 import { isDocument } from "../names";
 import { explainInUse } from "../refusal";
@@ -42,37 +43,39 @@ function Actions({ file, onReplace }: { file: Schemas["ObjectView"]; onReplace?:
   const url = apiUrl(FILE, { path });
   const saving = useAction(() => download(url, isDocument(name) ? name : `${name}.wav`));
   return (
-    <Group gap="xs" justify="flex-end">
-      {!isDocument(name) && <AudioPlayer url={url} label={label} />}
-      <Button size="xs" variant="default" loading={saving.isPending} onClick={() => saving.run()}>
-        {t("Download")}
-      </Button>
-      {onReplace && (
-        <>
-          {!isCachedSpeech(name) && (
-            <>
-              <RenameButton size="xs" name={label} save={(body) => api.put(`${FILE}/display-name`, { path, body })} />
-              <Button size="xs" variant="default" onClick={onReplace}>
-                {t("Replace")}
-              </Button>
-            </>
-          )}
-          <ConfirmButton
-            size="xs"
-            title={
-              isCachedSpeech(name)
-                ? t("Delete this audio? The next call creates it again.")
-                : t("Delete {name}?", { name: label })
-            }
-            message={RESTORABLE}
-            success={t("File deleted")}
-            onConfirm={() => api.delete(FILE, { path }).catch(explainInUse)}
-          >
-            {t("Delete")}
-          </ConfirmButton>
-        </>
-      )}
-    </Group>
+    <May to={`GET ${FILE}`}>
+      <Group gap="xs" justify="flex-end">
+        {!isDocument(name) && <AudioPlayer url={url} label={label} />}
+        <Button size="xs" variant="default" loading={saving.isPending} onClick={() => saving.run()}>
+          {t("Download")}
+        </Button>
+        {onReplace && (
+          <>
+            {!isCachedSpeech(name) && (
+              <>
+                <RenameButton size="xs" name={label} save={(body) => api.put(`${FILE}/display-name`, { path, body })} />
+                <Button size="xs" variant="default" onClick={onReplace}>
+                  {t("Replace")}
+                </Button>
+              </>
+            )}
+            <ConfirmButton
+              size="xs"
+              title={
+                isCachedSpeech(name)
+                  ? t("Delete this audio? The next call creates it again.")
+                  : t("Delete {name}?", { name: label })
+              }
+              message={RESTORABLE}
+              success={t("File deleted")}
+              onConfirm={() => api.delete(FILE, { path }).catch(explainInUse)}
+            >
+              {t("Delete")}
+            </ConfirmButton>
+          </>
+        )}
+      </Group>
+    </May>
   );
 }
 

@@ -5,6 +5,7 @@ import { useState } from "react";
 import { api, useIsFrozen, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { FormDialog, Section, StatusBadge, TextField, formatDateTime, useAction, useForm } from "../../kit";
+import { May } from "../../kit/rights";
 import { type NightMode, labelOf, useNightModes } from "./nightMode";
 
 const STATE = "/v1/tenants/{tenant}/night-modes/{key}/state";
@@ -42,18 +43,22 @@ export function NightModeSwitch({ mode }: { mode: NightMode }) {
   return (
     <Group gap="xs" role="group" aria-label={labelOf(mode)}>
       <StatusBadge tone={mode.active ? "warning" : "neutral"}>{mode.active ? on : t("Off")}</StatusBadge>
-      <Button
-        size="xs"
-        variant="light"
-        disabled={disabled}
-        loading={switching.isPending}
-        onClick={() => switching.run(!mode.active)}
-      >
-        {mode.active ? t("Switch off") : t("Switch on")}
-      </Button>
-      <Button size="xs" variant="default" disabled={disabled} onClick={() => setChoosingEnd(true)}>
-        {t("Set an end")}
-      </Button>
+      <May to={`PUT ${STATE}`}>
+        <Button
+          size="xs"
+          variant="light"
+          disabled={disabled}
+          loading={switching.isPending}
+          onClick={() => switching.run(!mode.active)}
+        >
+          {mode.active ? t("Switch off") : t("Switch on")}
+        </Button>
+      </May>
+      <May to={`PUT ${STATE}`}>
+        <Button size="xs" variant="default" disabled={disabled} onClick={() => setChoosingEnd(true)}>
+          {t("Set an end")}
+        </Button>
+      </May>
       {isChoosingEnd && <UntilDialog mode={mode} onClose={() => setChoosingEnd(false)} />}
     </Group>
   );

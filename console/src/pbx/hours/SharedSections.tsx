@@ -3,7 +3,7 @@
 import { Button, Group } from "@mantine/core";
 import { CalendarDays, Moon, Plus } from "lucide-react";
 import { useState } from "react";
-import { api, useMay, useTenant } from "../../api";
+import { api, useMay, useMayAdminister, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, Loaded, RESTORABLE, Section, SimpleTable, formatDate, orDash } from "../../kit";
 import { explainInUse } from "../refusal";
@@ -35,6 +35,7 @@ function RowActions({ path, row, onEdit }: RowProps) {
         {t("Edit")}
       </Button>
       <ConfirmButton
+        needs={`DELETE ${path}`}
         size="xs"
         title={t("Delete {name}?", { name: labelOf(row) })}
         message={RESTORABLE}
@@ -83,7 +84,7 @@ function nextHoliday({ upcoming }: HolidayList): string | undefined {
 }
 
 export function HolidayLists() {
-  const [lists, mayAdd] = [useHolidayLists(), useMay()(`PUT ${HOLIDAY_LIST}`)];
+  const [lists, mayAdd] = [useHolidayLists(), useMayAdminister(`PUT ${HOLIDAY_LIST}`)];
   const [editing, setEditing] = useState<{ list?: HolidayList }>();
   const table = (rows: HolidayList[]) => (
     <SimpleTable<HolidayList>

@@ -2,7 +2,7 @@ import { Alert, Button, List } from "@mantine/core";
 import { Hash, Plus, ShoppingBag } from "lucide-react";
 import { useState } from "react";
 import { Link } from "wouter";
-import { type Schemas, api, errorText, useGet, useMay, useSession, useTenant } from "../../api";
+import { type Schemas, api, errorText, useGet, useMayAdminister, useSession, useTenant } from "../../api";
 import { useReferenceWarnings } from "../../emergency/queries";
 import { RegistrationBadge, useLocationOfDid } from "../../emergency/registration";
 import { t } from "../../i18n";
@@ -104,7 +104,7 @@ function emergencyAddress(did: Schemas["Number"], location?: Schemas["Location"]
 export default function NumberList() {
   const tenant = useTenant();
   const [isAdding, setAdding] = useState(false);
-  const mayEdit = useMay()(`PUT ${NUMBER}`);
+  const mayEdit = useMayAdminister(`PUT ${NUMBER}`);
   const locationOf = useLocationOfDid();
   const canBuy = sellsNumbers(useCatalog().data);
   const { items = [], currency } = useSubscriptions().data ?? {};

@@ -5,6 +5,7 @@ import { t } from "../../i18n";
 import { ConfirmButton, DescriptionList, Form, Loaded, Page, Section, SelectField, formatAmount } from "../../kit";
 import { formatPhone, tenantPath, useForm, useNavigate, useParam } from "../../kit";
 import { Loading } from "../../kit";
+import { May } from "../../kit/rights";
 import { productsOf, useCatalog, useSubscriptions } from "../../shop/catalog";
 import { NumberSms } from "../../sms/NumberSms";
 import { CallLabelSection, labelBody } from "../CallLabelSection";
@@ -26,7 +27,8 @@ function Price({ saved: { number, product } }: { saved: Schemas["Number"] }) {
   const products = productsOf(useCatalog().data, "number").map(({ name, title }) => ({ value: name, label: title }));
   const isHidden = product && !products.some(({ value }) => value === product);
   const options = isHidden ? [...products, { value: product, label: subscription?.title ?? product }] : products;
-  const mayChange = useSession().role === "operator" && options.length > 0;
+  const { role, limitedTo } = useSession();
+  const mayChange = role === "operator" && !limitedTo && options.length > 0;
   if (!subscription && !mayChange) return null;
   return (
     <Section title={t("Price")}>
@@ -129,7 +131,9 @@ export default function NumberPage() {
       breadcrumbs={[{ label: t("Numbers"), href: tenantPath(tenant, "numbers") }]}
       actions={mayDelete && query.data && <Removal saved={query.data} />}
     >
-      <Suspense fallback={<Loading />}>{query.data && <CallRoute number={key} />}</Suspense>
+      <May to="GET /v1/tenants/{tenant}/explain">
+        <Suspense fallback={<Loading />}>{query.data && <CallRoute number={key} />}</Suspense>
+      </May>
       <Loaded query={query}>{(saved) => <NumberForm saved={saved} />}</Loaded>
     </Page>
   );

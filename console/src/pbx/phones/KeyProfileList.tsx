@@ -4,6 +4,7 @@ import { Link } from "wouter";
 import { useAll, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, tenantPath } from "../../kit";
+import { May } from "../../kit/rights";
 import { NEW } from "../names";
 import { KEY_PROFILES } from "./models";
 
@@ -11,9 +12,11 @@ export default function KeyProfileList() {
   const tenant = useTenant();
   const phones = useAll("/v1/tenants/{tenant}/devices", { path: { tenant } }).data;
   const add = (
-    <Button component={Link} href={tenantPath(tenant, "key-profiles", NEW)} leftSection={<Plus size={16} />}>
-      {t("Add key profile")}
-    </Button>
+    <May to="PUT /v1/tenants/{tenant}/key-profiles/{key}">
+      <Button component={Link} href={tenantPath(tenant, "key-profiles", NEW)} leftSection={<Plus size={16} />}>
+        {t("Add key profile")}
+      </Button>
+    </May>
   );
   return (
     <Page title={t("Key profiles")} description={t("Keys that several desk phones share.")} actions={add}>

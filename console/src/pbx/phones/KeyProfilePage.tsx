@@ -2,6 +2,7 @@ import { type Schemas, api, useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { Form, Loaded, Page, Section, TextField, tenantPath, useField, useForm } from "../../kit";
 import { useNavigate, useParam } from "../../kit";
+import { May } from "../../kit/rights";
 import { DeleteButton } from "../DeleteButton";
 import { NEW, toKey } from "../names";
 import { KeyEditor } from "./KeyEditor";
@@ -32,7 +33,7 @@ function ProfileForm({ profile }: { profile: Profile }) {
     onSuccess: () => navigate(tenantPath(tenant, "key-profiles")),
   });
   return (
-    <Form form={form}>
+    <Form needs={`PUT ${PATH}`} form={form}>
       <Section title={t("Key profile")}>
         <TextField name="display_name" label={t("Name")} placeholder={profile.name} required={!profile.name} />
       </Section>
@@ -47,12 +48,14 @@ export default function KeyProfilePage() {
   const query = useGet(PATH, { path, enabled: name !== "" });
   const title = query.data?.display_name || name;
   const deletion = query.data && (
-    <DeleteButton
-      what={t("key profile {name}", { name: title })}
-      message={t("A profile that a phone uses cannot be deleted.")}
-      page="key-profiles"
-      remove={() => api.delete(PATH, { path })}
-    />
+    <May to={`DELETE ${PATH}`}>
+      <DeleteButton
+        what={t("key profile {name}", { name: title })}
+        message={t("A profile that a phone uses cannot be deleted.")}
+        page="key-profiles"
+        remove={() => api.delete(PATH, { path })}
+      />
+    </May>
   );
   return (
     <Page

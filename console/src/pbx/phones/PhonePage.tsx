@@ -4,6 +4,7 @@ import { PhoneLocationField, locationOf } from "../../emergency/fields";
 import { t } from "../../i18n";
 import { Form, Loaded, MultiPickerField, Page, PickerField, Section, SwitchField } from "../../kit";
 import { formatMac, tenantPath, useForm, useParam } from "../../kit";
+import { May } from "../../kit/rights";
 import { DeleteButton } from "../DeleteButton";
 import { Registrations } from "../extensions/Registrations";
 import { ModelFields } from "./ModelFields";
@@ -37,7 +38,7 @@ function PhoneForm({ phone }: { phone: Device }) {
   const isApp = phone.vendor === APP_VENDOR;
   const hasKeys = !isApp && !isDect(values);
   return (
-    <Form form={form}>
+    <Form needs={`PUT ${DEVICE}`} form={form}>
       <Section title={t("Phone")}>
         {!isApp && <ModelFields required />}
         <PickerField
@@ -110,7 +111,9 @@ export default function PhonePage() {
       <Loaded query={query}>
         {(phone) => (
           <>
-            <Provisioning phone={phone} />
+            <May to={`PUT ${DEVICE}`}>
+              <Provisioning phone={phone} />
+            </May>
             <PhoneForm phone={phone} />
             {phone.extension && <Registrations number={phone.extension} />}
             {phone.extension && may(`GET ${CONFIGURATION}`) && <Preview mac={mac} />}

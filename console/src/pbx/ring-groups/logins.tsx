@@ -1,7 +1,7 @@
 // Whether members are logged in to their ring groups. A switch applies at once, and is no part of a form.
 
 import { Switch } from "@mantine/core";
-import { type Schemas, api, useAll, useTenant } from "../../api";
+import { type Schemas, api, useAll, useAllows, useTenant } from "../../api";
 import { refreshed } from "../../api/cache";
 import { t } from "../../i18n";
 import { Section, useAction } from "../../kit";
@@ -20,6 +20,7 @@ export function LoginSwitch({ login, ...labels }: { login: Login; label?: string
     <Switch
       {...labels}
       checked={login.logged_in}
+      disabled={!useAllows("PUT /v1/tenants/{tenant}/ring-groups/{key}/members/{member}")}
       aria-busy={set.isPending}
       onChange={(event) => set.run(event.currentTarget.checked)}
     />

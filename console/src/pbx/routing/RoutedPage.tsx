@@ -4,7 +4,7 @@ import { Button } from "@mantine/core";
 import { Plus } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import { api, apiUrl, useMay, useTenant, useUrl } from "../../api";
+import { api, apiUrl, useMay, useMayAdminister, useTenant, useUrl } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, FieldRow, Form, type FormErrors, type FormState, Page, Section, TextField } from "../../kit";
 import { tenantPath, useForm, useNavigate, useParam } from "../../kit";
@@ -45,7 +45,7 @@ function useSavedLabel({ kind }: Routed): string | undefined {
 
 export function AddButton({ type }: { type: Routed }) {
   const href = tenantPath(useTenant(), type.page, NEW);
-  if (!useMay()(`PUT ${PATHS[type.kind]}`)) return null;
+  if (!useMayAdminister(`PUT ${PATHS[type.kind]}`)) return null;
   return (
     <Button component={Link} href={href} leftSection={<Plus size={16} />}>
       {type.texts.add}

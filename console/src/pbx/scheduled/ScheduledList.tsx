@@ -5,6 +5,7 @@ import { api, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, DataTable, Page, formatDateTime, formatPhone } from "../../kit";
 import { useNames } from "../../kit/names";
+import { May } from "../../kit/rights";
 import { ScheduleDialog } from "./ScheduleDialog";
 import { SCHEDULED_CALL, type ScheduledCall, isCallback, purposeLabel } from "./scheduledCall";
 
@@ -12,18 +13,23 @@ export default function ScheduledList() {
   const [tenant, names] = [useTenant(), useNames()];
   const [edited, setEdited] = useState<ScheduledCall>();
   const add = (
-    <Button leftSection={<Plus size={16} />} onClick={() => setEdited({})}>
-      {t("Schedule a call")}
-    </Button>
+    <May to={`PUT ${SCHEDULED_CALL}`}>
+      <Button leftSection={<Plus size={16} />} onClick={() => setEdited({})}>
+        {t("Schedule a call")}
+      </Button>
+    </May>
   );
   const buttons = (call: ScheduledCall) => (
     <Group gap="xs" justify="flex-end">
       {!isCallback(call) && (
-        <Button size="xs" variant="default" onClick={() => setEdited(call)}>
-          {t("Edit")}
-        </Button>
+        <May to={`PUT ${SCHEDULED_CALL}`}>
+          <Button size="xs" variant="default" onClick={() => setEdited(call)}>
+            {t("Edit")}
+          </Button>
+        </May>
       )}
       <ConfirmButton
+        needs={`DELETE ${SCHEDULED_CALL}`}
         size="xs"
         title={t("Cancel the call to {calls}?", { calls: formatPhone(call.calls) })}
         message={t("This cannot be undone.")}

@@ -5,6 +5,7 @@ import { useState } from "react";
 import { api, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, DescriptionList, FormDialog, SecretField, Section, useAction, useForm } from "../../kit";
+import { May } from "../../kit/rights";
 import { LinkCreator } from "../LinkCreator";
 import { InvitationResult, USER, type User, invite } from "./user";
 
@@ -47,25 +48,27 @@ export function Access({ user }: { user: User }) {
           { label: t("Active sessions"), value: user.sessions },
         ]}
       />
-      <Group gap="xs">
-        <Button variant="default" loading={invitation.isPending} onClick={() => invitation.run()}>
-          {t("Send invitation")}
-        </Button>
-        <Button variant="default" onClick={() => setSetting(true)}>
-          {t("Set a password")}
-        </Button>
-        {Boolean(user.second_factors) && (
-          <ConfirmButton
-            title={t("Reset two-factor authentication?")}
-            message={t("The password alone then logs the user in. Make sure that the request comes from the user.")}
-            confirmLabel={t("Reset")}
-            success={t("Two-factor authentication reset")}
-            onConfirm={() => api.delete(`${USER}/second-factor`, { path })}
-          >
-            {t("Reset two-factor authentication")}
-          </ConfirmButton>
-        )}
-      </Group>
+      <May to={`PUT ${USER}`}>
+        <Group gap="xs">
+          <Button variant="default" loading={invitation.isPending} onClick={() => invitation.run()}>
+            {t("Send invitation")}
+          </Button>
+          <Button variant="default" onClick={() => setSetting(true)}>
+            {t("Set a password")}
+          </Button>
+          {Boolean(user.second_factors) && (
+            <ConfirmButton
+              title={t("Reset two-factor authentication?")}
+              message={t("The password alone then logs the user in. Make sure that the request comes from the user.")}
+              confirmLabel={t("Reset")}
+              success={t("Two-factor authentication reset")}
+              onConfirm={() => api.delete(`${USER}/second-factor`, { path })}
+            >
+              {t("Reset two-factor authentication")}
+            </ConfirmButton>
+          )}
+        </Group>
+      </May>
       {invitation.data && <InvitationResult email={path.key} invitation={invitation.data} />}
       <LinkCreator
         label={t("Login link")}

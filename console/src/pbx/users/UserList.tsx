@@ -4,6 +4,7 @@ import { useState } from "react";
 import { useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, ROLE_LABELS, StatusBadge, tenantPath } from "../../kit";
+import { May } from "../../kit/rights";
 import { PeopleButtons } from "../people/PeopleButtons";
 import { InviteDialog } from "./InviteDialog";
 import { ROLES } from "./user";
@@ -13,9 +14,11 @@ export default function UserList() {
   const [isInviting, setInviting] = useState(false);
   const add = (
     <>
-      <Button variant="default" onClick={() => setInviting(true)}>
-        {t("Invite user")}
-      </Button>
+      <May to="PUT /v1/tenants/{tenant}/users/{key}">
+        <Button variant="default" onClick={() => setInviting(true)}>
+          {t("Invite user")}
+        </Button>
+      </May>
       <PeopleButtons />
     </>
   );

@@ -1,7 +1,10 @@
 import { Alert, Text } from "@mantine/core";
 import { api, useGet, useSession, useTenant } from "../../api";
+import { useManages } from "../../customers/account";
 import { rich, t } from "../../i18n";
 import { Form, Loaded, Page, Section, TextLink, tenantPath, useForm, useParam } from "../../kit";
+import { May } from "../../kit/rights";
+import { ViewAsButton } from "../../system/access/ViewAsButton";
 import { DeleteButton } from "../DeleteButton";
 import { Access } from "./Access";
 import { USER, type User, UserFields, toBody } from "./user";
@@ -16,7 +19,7 @@ function UserForm({ user, isSelf }: { user: User; isSelf: boolean }) {
   });
   const { role, extension } = form.values;
   return (
-    <Form form={form}>
+    <Form needs={`PUT ${USER}`} form={form}>
       <Section title={t("Profile")}>
         <UserFields />
         {isSelf && role !== user.role && (
@@ -36,14 +39,17 @@ export default function UserPage() {
   const [tenant, email] = [useTenant(), useParam("email")];
   const path = { tenant, key: email };
   const query = useGet(USER, { path });
-  const isSelf = useSession().email === email;
+  const [session, manages] = [useSession(), useManages(tenant)];
+  const isSelf = session.email === email && !session.viewed;
   const deletion = query.data && !isSelf && (
-    <DeleteButton
-      what={t("user {email}", { email })}
-      message={t("The user can no longer log in. The extension stays.")}
-      page="users"
-      remove={() => api.delete(USER, { path })}
-    />
+    <May to={`DELETE ${USER}`}>
+      <DeleteButton
+        what={t("user {email}", { email })}
+        message={t("The user can no longer log in. The extension stays.")}
+        page="users"
+        remove={() => api.delete(USER, { path })}
+      />
+    </May>
   );
   return (
     <Page
@@ -51,7 +57,12 @@ export default function UserPage() {
       title={query.data?.name || email}
       description={query.data?.name && email}
       breadcrumbs={[{ label: t("Users"), href: tenantPath(tenant, "users") }]}
-      actions={deletion}
+      actions={
+        <>
+          {deletion}
+          {query.data && manages && <ViewAsButton tenant={tenant} email={email} />}
+        </>
+      }
     >
       <Loaded query={query}>
         {(user) => (

@@ -4,6 +4,7 @@ import { Button } from "@mantine/core";
 import { type Schemas, errorText, useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { formatAmount, formatDate, formatDateTime } from "../../kit";
+import { May } from "../../kit/rights";
 import { Notice } from "../Notice";
 import type { Invoice, Settings } from "./payment";
 
@@ -64,9 +65,11 @@ function Overdue({ overdue, settings, onPay }: Props) {
       ? t("{count} invoices are overdue", { count: overdue.length })
       : t("Invoice {number} is overdue", { number: first.number });
   const pay = (
-    <Button size="xs" onClick={onPay}>
-      {t("Pay {sum}", { sum })}
-    </Button>
+    <May to="POST /v1/tenants/{tenant}/payments">
+      <Button size="xs" onClick={onPay}>
+        {t("Pay {sum}", { sum })}
+      </Button>
+    </May>
   );
   return (
     <Notice tone="warning" title={title} actions={settings?.available && pay}>

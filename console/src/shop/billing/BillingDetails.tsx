@@ -23,7 +23,7 @@ function DetailsForm({ saved }: { saved: Details }) {
     ? t("Invoices now show “{lines}”. E-invoices need the address in these fields.", { lines })
     : t("Changes apply to future invoices. Issued invoices never change.");
   return (
-    <Form form={form}>
+    <Form needs={`PUT ${DETAILS}`} form={form}>
       <Section title={t("Billing address")} description={description}>
         <AddressFields name="postal_address" />
       </Section>

@@ -7,6 +7,7 @@ import { InvoiceTable } from "../../customers/InvoiceTable";
 import { t } from "../../i18n";
 import { EmptyState, Loaded, Page, PageTabs, Section, Stat, StatGrid, TextLink } from "../../kit";
 import { formatAmount, formatDate, tenantPath } from "../../kit";
+import { May } from "../../kit/rights";
 import { isPositive } from "../money";
 import { Banners, sumOpen } from "./Banners";
 import { BillingDetails } from "./BillingDetails";
@@ -84,11 +85,17 @@ function Billing({ customer }: { customer: Customer }) {
   const actions = (
     <>
       {manages && (
-        <Button variant="default" onClick={() => setDialog("transfer")}>
-          {t("Enter bank transfer")}
-        </Button>
+        <May to="POST /v1/tenants/{tenant}/bank-transfers">
+          <Button variant="default" onClick={() => setDialog("transfer")}>
+            {t("Enter bank transfer")}
+          </Button>
+        </May>
       )}
-      {settings.data?.available && <Button onClick={() => setDialog("top-up")}>{t("Top up")}</Button>}
+      {settings.data?.available && (
+        <May to="POST /v1/tenants/{tenant}/payments">
+          <Button onClick={() => setDialog("top-up")}>{t("Top up")}</Button>
+        </May>
+      )}
     </>
   );
   const overview = (

@@ -1,11 +1,12 @@
 import { ActionIcon, Button, Group, Menu } from "@mantine/core";
 import { Ellipsis } from "lucide-react";
 import { Suspense, lazy, useState } from "react";
-import { api, apiUrl, download, useMay } from "../../api";
+import { api, apiUrl, download, useAllows, useMay } from "../../api";
 import { useManages } from "../../customers/account";
 import { DownloadButton } from "../../customers/DownloadButton";
 import { t } from "../../i18n";
 import { useAction } from "../../kit";
+import { May } from "../../kit/rights";
 import { isPositive } from "../money";
 import type { InvoiceTask } from "./InvoiceDialog";
 import type { Invoice } from "./payment";
@@ -21,7 +22,8 @@ function save({ tenant, number, kind }: Invoice, format: keyof typeof ENDINGS) {
 
 export function InvoiceActions({ invoice, canPay }: { invoice: Invoice; canPay?: boolean }) {
   const { tenant, number, kind, status, due, open, total, corrects, fault } = invoice;
-  const manages = useManages(tenant);
+  const mayBook = useAllows("POST /v1/tenants/{tenant}/invoices/{number}/credit-notes");
+  const manages = useManages(tenant) && mayBook;
   const [task, setTask] = useState<InvoiceTask>();
   const saving = useAction((format: keyof typeof ENDINGS) => save(invoice, format));
   const mayAcknowledge = useMay()("POST /v1/invoices/{number}/acknowledge-fault") && Boolean(fault);
@@ -32,9 +34,11 @@ export function InvoiceActions({ invoice, canPay }: { invoice: Invoice; canPay?:
   return (
     <Group gap="xs" justify="flex-end" wrap="nowrap">
       {canPay && isPositive(open) && (
-        <Button size="xs" aria-label={t("Pay {what}", { what })} onClick={() => setTask("pay")}>
-          {t("Pay")}
-        </Button>
+        <May to="POST /v1/tenants/{tenant}/payments">
+          <Button size="xs" aria-label={t("Pay {what}", { what })} onClick={() => setTask("pay")}>
+            {t("Pay")}
+          </Button>
+        </May>
       )}
       <DownloadButton what={what} onDownload={() => save(invoice, "pdf")}>
         {t("Download PDF")}
@@ -52,7 +56,9 @@ export function InvoiceActions({ invoice, canPay }: { invoice: Invoice; canPay?:
         </Menu.Target>
         <Menu.Dropdown>
           {(due || !isInvoice) && (
-            <Menu.Item onClick={() => saving.run("ubl")}>{t("Download e-invoice (UBL)")}</Menu.Item>
+            <May to="GET /v1/tenants/{tenant}/invoices/{number}/ubl">
+              <Menu.Item onClick={() => saving.run("ubl")}>{t("Download e-invoice (UBL)")}</Menu.Item>
+            </May>
           )}
           {!corrects && <Menu.Item onClick={() => saving.run("calls")}>{t("Download itemised calls (CSV)")}</Menu.Item>}
           {mayCredit && <Menu.Divider />}

@@ -4,6 +4,7 @@ import { type Schemas, api, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, EmptyState, FieldRow, Form, MoneyField, Section, SimpleTable, StatusBadge } from "../../kit";
 import { SwitchField, tenantPath, useAction, useForm, useNavigate, useNow } from "../../kit";
+import { May } from "../../kit/rights";
 import { amountError } from "../money";
 import { PAYMENT_SETTINGS, type Settings, cardLabel, follow } from "./payment";
 
@@ -18,11 +19,14 @@ function CardActions({ card, settings: { cards, auto_top_up } }: { card: Card; s
   return (
     <Group gap="xs" justify="flex-end">
       {card.id !== cards[0]?.id && (
-        <Button size="xs" variant="default" loading={prefer.isPending} onClick={() => prefer.run()}>
-          {t("Make default")}
-        </Button>
+        <May to={`PUT ${PAYMENT_SETTINGS}`}>
+          <Button size="xs" variant="default" loading={prefer.isPending} onClick={() => prefer.run()}>
+            {t("Make default")}
+          </Button>
+        </May>
       )}
       <ConfirmButton
+        needs="DELETE /v1/tenants/{tenant}/cards/{id}"
         size="xs"
         aria-label={t("Remove {card}", { card: cardLabel(card) })}
         title={t("Remove {card}?", { card: cardLabel(card) })}
@@ -46,9 +50,16 @@ function Cards({ settings }: { settings: Settings }) {
     follow(await api.post("/v1/tenants/{tenant}/cards", { path: { tenant }, body }), returnTo, navigate),
   );
   const add = (
-    <Button variant="default" leftSection={<Plus size={16} />} loading={adding.isPending} onClick={() => adding.run()}>
-      {t("Add card")}
-    </Button>
+    <May to="POST /v1/tenants/{tenant}/cards">
+      <Button
+        variant="default"
+        leftSection={<Plus size={16} />}
+        loading={adding.isPending}
+        onClick={() => adding.run()}
+      >
+        {t("Add card")}
+      </Button>
+    </May>
   );
   const name = (card: Card) => (
     <Group gap="xs">
@@ -108,7 +119,7 @@ function AutomaticPayments({ settings }: { settings: Settings }) {
     : t("They start when you have saved a card.");
   const amount = (name: string) => ({ name: `auto_top_up.${name}`, currency, required: true });
   return (
-    <Form form={form} worksWhenFrozen>
+    <Form needs={`PUT ${PAYMENT_SETTINGS}`} form={form} worksWhenFrozen>
       <Section title={t("Automatic payments")} description={description}>
         <SwitchField
           name="auto_pay"

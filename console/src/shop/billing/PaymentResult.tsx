@@ -6,6 +6,7 @@ import { api, errorText, useGet, useTenant } from "../../api";
 import { refresh } from "../../api/cache";
 import { t } from "../../i18n";
 import { ErrorAlert, formatAmount, setUrlParams, useAction, useUrlState } from "../../kit";
+import { May } from "../../kit/rights";
 import { Notice } from "../Notice";
 import { type Payment, openCheckout } from "./payment";
 
@@ -18,12 +19,16 @@ export function CheckoutButtons({ payment: { tenant, id, checkout_url, cancellin
   if (!checkout_url || cancelling) return null;
   return (
     <>
-      <Button size="xs" variant="default" onClick={() => openCheckout(checkout_url)}>
-        {t("Open payment page")}
-      </Button>
-      <Button size="xs" variant="default" loading={cancel.isPending} onClick={() => cancel.run()}>
-        {t("Cancel payment")}
-      </Button>
+      <May to="POST /v1/tenants/{tenant}/payments">
+        <Button size="xs" variant="default" onClick={() => openCheckout(checkout_url)}>
+          {t("Open payment page")}
+        </Button>
+      </May>
+      <May to={`POST ${PAYMENT}/cancel`}>
+        <Button size="xs" variant="default" loading={cancel.isPending} onClick={() => cancel.run()}>
+          {t("Cancel payment")}
+        </Button>
+      </May>
     </>
   );
 }

@@ -5,6 +5,7 @@ import { type Schemas, errorText, useTenant } from "../../api";
 import { useManages } from "../../customers/account";
 import { t } from "../../i18n";
 import { DataTable, formatAmount, formatDateTime } from "../../kit";
+import { May } from "../../kit/rights";
 import { Detail } from "../Detail";
 import { isPositive } from "../money";
 import { PAYMENT_STATES, StateBadge, stateOptions } from "../states";
@@ -60,9 +61,11 @@ export function Payments() {
     <Group gap="xs" justify="flex-end">
       <CheckoutButtons payment={payment} />
       {manages && isPositive(payment.refundable) && (
-        <Button size="xs" variant="default" onClick={() => setRefunding(payment)}>
-          {t("Refund|verb")}
-        </Button>
+        <May to="POST /v1/tenants/{tenant}/payments/{id}/refunds">
+          <Button size="xs" variant="default" onClick={() => setRefunding(payment)}>
+            {t("Refund|verb")}
+          </Button>
+        </May>
       )}
     </Group>
   );

@@ -5,6 +5,7 @@ import { type Schemas, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { Loaded, Section, SimpleTable, TextLink, formatAmount, formatPhone, tenantPath } from "../../kit";
 import { useName } from "../../kit/names";
+import { May } from "../../kit/rights";
 import { CancelAddon } from "../CancelAddon";
 import { useSubscriptions } from "../catalog";
 import { Detail } from "../Detail";
@@ -41,9 +42,11 @@ export function Subscriptions() {
   const { items, monthly, currency, tax_is_added } = query.data ?? {};
   const total = `${t("{amount} a month", { amount: formatAmount(monthly, currency) })}${tax_is_added ? t(", plus tax") : ""}.`;
   const shop = (
-    <Button component={Link} href={tenantPath(tenant, "shop")} size="xs" variant="default">
-      {t("Open the shop")}
-    </Button>
+    <May to="POST /v1/tenants/{tenant}/orders">
+      <Button component={Link} href={tenantPath(tenant, "shop")} size="xs" variant="default">
+        {t("Open the shop")}
+      </Button>
+    </May>
   );
   const cancel = ({ kind, name, title, can_cancel, customer }: Subscription) =>
     kind === "addon" && can_cancel && !customer && <CancelAddon size="xs" {...{ tenant, name, title }} />;

@@ -4,14 +4,17 @@ import { Link } from "wouter";
 import { useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, formatAmount, formatDateTime, tenantPath } from "../../kit";
+import { May } from "../../kit/rights";
 import { ORDER_STATES, OrderBadge, stateOptions, summaryOf } from "../states";
 
 export default function OrderList() {
   const tenant = useTenant();
   const shop = (
-    <Button component={Link} href={tenantPath(tenant, "shop")}>
-      {t("Open the shop")}
-    </Button>
+    <May to="POST /v1/tenants/{tenant}/orders">
+      <Button component={Link} href={tenantPath(tenant, "shop")}>
+        {t("Open the shop")}
+      </Button>
+    </May>
   );
   return (
     <Page title={t("Orders")} description={t("Only a completed order costs money.")}>

@@ -120,6 +120,7 @@ function Cancellation({ order: { tenant, id, reference, state, items } }: { orde
   if (state === "pending") {
     return (
       <ConfirmButton
+        needs="POST /v1/tenants/{tenant}/orders/{id}/cancel"
         title={t("Cancel order {id}?", { id: reference })}
         message={t("Its numbers are given up, and nothing is charged.")}
         success={t("Order cancelled")}
@@ -132,6 +133,7 @@ function Cancellation({ order: { tenant, id, reference, state, items } }: { orde
   if (state !== "completed" || !mayUndo || items.every(({ kind }) => kind === "plan")) return null;
   return (
     <ConfirmButton
+      needs="POST /v1/tenants/{tenant}/orders/{id}/cancel"
       title={t("Undo order {id}?", { id: reference })}
       message={t(
         "Its numbers, add-ons and desk phones are removed, and its one-time fees go back to the balance, " +

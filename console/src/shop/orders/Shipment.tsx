@@ -6,6 +6,7 @@ import { type Schemas, api, useMay } from "../../api";
 import { t } from "../../i18n";
 import { DescriptionList, FieldRow, FormDialog, Section, TextField, formatDateTime, useForm } from "../../kit";
 import { AddressFields, addressLine } from "../../kit/form/AddressFields";
+import { May } from "../../kit/rights";
 import { SHIPMENT_STATES, StateBadge } from "../states";
 
 const SHIP = "/v1/tenants/{tenant}/orders/{id}/ship";
@@ -57,9 +58,11 @@ export function Shipment({ path, shipment }: Props) {
   const actions = (
     <Group gap="xs">
       {(state === "waiting" || state === "to_ship") && (
-        <Button size="xs" variant="default" onClick={() => setOpen("address")}>
-          {t("Set delivery address")}
-        </Button>
+        <May to="PUT /v1/tenants/{tenant}/orders/{id}/delivery-address">
+          <Button size="xs" variant="default" onClick={() => setOpen("address")}>
+            {t("Set delivery address")}
+          </Button>
+        </May>
       )}
       {mayShip && (
         <Button size="xs" variant={shipped ? "default" : undefined} onClick={() => setOpen("ship")}>

@@ -23,7 +23,7 @@ export function Comments({ port: { tenant, id, comments } }: { port: Port }) {
           <Text size="sm">{text}</Text>
         </article>
       ))}
-      <Form form={form} submitLabel={t("Add comment")}>
+      <Form needs={`POST ${PORT}/comments`} form={form} submitLabel={t("Add comment")}>
         <TextAreaField name="text" label={t("Comment")} required />
       </Form>
     </Section>

@@ -5,6 +5,7 @@ import { apiUrl, download } from "../../api";
 import { DownloadButton } from "../../customers/DownloadButton";
 import { t } from "../../i18n";
 import { FormDialog, Section, SelectField, SimpleTable, formatBytes, useForm } from "../../kit";
+import { May } from "../../kit/rights";
 import { FileField } from "./FileField";
 import { type DocumentKind, PORT, type Port, upload } from "./portForm";
 
@@ -45,12 +46,14 @@ export function Documents({ port, mayUpload }: { port: Port; mayUpload: boolean 
     </Button>
   );
   const save = ({ index, name }: Port["documents"][number]) => (
-    <DownloadButton
-      what={name}
-      onDownload={() => download(apiUrl(`${PORT}/documents/{index}`, { path: { tenant, id, index } }), name)}
-    >
-      {t("Download")}
-    </DownloadButton>
+    <May to={`GET ${PORT}/documents/{index}`}>
+      <DownloadButton
+        what={name}
+        onDownload={() => download(apiUrl(`${PORT}/documents/{index}`, { path: { tenant, id, index } }), name)}
+      >
+        {t("Download")}
+      </DownloadButton>
+    </May>
   );
   return (
     <Section title={t("Documents")} actions={mayUpload && add}>

@@ -4,6 +4,7 @@ import { Link } from "wouter";
 import { useSession, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, formatDate, formatDateTime, formatPhone, tenantPath } from "../../kit";
+import { May } from "../../kit/rights";
 import { PORT_STATES, StateBadge, stateOptions } from "../states";
 import type { Port } from "./portForm";
 
@@ -16,13 +17,17 @@ export default function PortList() {
   const actions = (
     <>
       {useSession().role === "operator" && (
-        <Button component={Link} href={`${form}?direction=out`} variant="default">
-          {t("Port numbers out")}
-        </Button>
+        <May to="POST /v1/tenants/{tenant}/port-orders">
+          <Button component={Link} href={`${form}?direction=out`} variant="default">
+            {t("Port numbers out")}
+          </Button>
+        </May>
       )}
-      <Button component={Link} href={form} leftSection={<Plus size={16} />}>
-        {t("Port numbers in")}
-      </Button>
+      <May to="POST /v1/tenants/{tenant}/port-orders">
+        <Button component={Link} href={form} leftSection={<Plus size={16} />}>
+          {t("Port numbers in")}
+        </Button>
+      </May>
     </>
   );
   return (

@@ -1,6 +1,6 @@
 import { Button } from "@mantine/core";
 import { useState } from "react";
-import { api, errorText, useGet, useMay, useTenant } from "../../api";
+import { api, errorText, useAllows, useGet, useMay, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, DescriptionList, Loaded, Page, Section, SimpleTable, formatAmount } from "../../kit";
 import { formatDate, formatDateTime, formatPhone, tenantPath, useParam } from "../../kit";
@@ -112,7 +112,7 @@ export default function PortPage() {
   const query = useGet(PORT, { path });
   const isOperator = useMay()(`POST ${PORT}/progress`);
   const port = query.data;
-  const mayEdit = isOperator || port?.direction === "in";
+  const mayEdit = useAllows(`POST ${PORT}/cancel`) && (isOperator || port?.direction === "in");
   return (
     <Page
       width="narrow"

@@ -4,6 +4,7 @@ import { ConfirmButton, DataTable, Page, formatDateTime, formatNumber } from "..
 
 const lift = ({ address }: Schemas["BanView"]) => (
   <ConfirmButton
+    needs="DELETE /v1/bans/{address}"
     size="xs"
     danger={false}
     title={`Lift the ban on ${address}?`}

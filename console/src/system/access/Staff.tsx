@@ -6,6 +6,8 @@ import { ConfirmDialog, CopyField, DataTable, Page, ROLE_LABELS, StatusBadge, us
 import { tenantName } from "../../kit/names";
 import { StaffDialog, type User } from "./StaffDialog";
 
+const STAFF_ROLES = ["operator", "reseller", "support", "billing", "viewer"] as const;
+
 type Invitation = Schemas["UserInvitationView"] & { email: string };
 
 function InvitationDialog({ invitation, onClose }: { invitation: Invitation; onClose: () => void }) {
@@ -78,12 +80,16 @@ export default function Staff() {
       Invite user
     </Button>
   );
-  const roles = (["operator", "reseller"] as const).map((value) => ({ value, label: ROLE_LABELS[value] }));
+  const roles = STAFF_ROLES.map((value) => ({ value, label: ROLE_LABELS[value] }));
   const twoFactor = ({ second_factors: isOn }: User) => (
     <StatusBadge tone={isOn ? "good" : "neutral"}>{isOn ? "On" : "Off"}</StatusBadge>
   );
   return (
-    <Page title="Staff" description="Operators and resellers. Each customer has its own users." actions={add}>
+    <Page
+      title="Staff"
+      description="Your own staff and your resellers'. Each customer has its own users."
+      actions={add}
+    >
       <DataTable
         list="/v1/users"
         label="Staff"

@@ -1,5 +1,6 @@
-import { type Schemas, api, useCurrent } from "../../api";
+import { type Schemas, api, isLimitedRole, useCurrent } from "../../api";
 import { FieldRow, FormDialog, PickerField, SecretField, SelectField, TextField, useForm } from "../../kit";
+import { LIMITED_ROLES, RESELLER_HINT } from "./roles";
 
 export type User = Schemas["User"];
 
@@ -7,6 +8,7 @@ const BLANK: User = { role: "operator" };
 const ROLES = [
   { value: "operator", label: "Operator: manages the cluster and all customers" },
   { value: "reseller", label: "Reseller: manages the reseller's own customers" },
+  ...LIMITED_ROLES,
 ];
 
 interface Props {
@@ -21,7 +23,10 @@ export function StaffDialog({ user, onCreated, onClose }: Props) {
     initial: useCurrent("/v1/users/{key}", { key: user?.email }, user) ?? BLANK,
     validate: ({ email }) => ({ email: !/^\S+@\S+$/.test(email ?? "") && "Enter an e-mail address." }),
     onSubmit: (values) => {
-      const body = { ...values, extension: values.tenant ? values.extension : undefined };
+      const body = {
+        ...values,
+        extension: values.tenant && !isLimitedRole(values.role) ? values.extension : undefined,
+      };
       const input = { path: { key: body.email ?? "" }, body };
       return user ? api.put("/v1/users/{key}", input) : api.create("/v1/users/{key}", input, "email");
     },
@@ -32,7 +37,8 @@ export function StaffDialog({ user, onCreated, onClose }: Props) {
     },
   });
   const { role, tenant } = form.values;
-  const isReseller = role === "reseller";
+  const [isReseller, isLimited] = [role === "reseller", isLimitedRole(role)];
+  const hint = isReseller ? "The reseller's own account." : "Only for an operator with a browser phone.";
   return (
     <FormDialog
       form={form}
@@ -50,11 +56,11 @@ export function StaffDialog({ user, onCreated, onClose }: Props) {
         <PickerField
           name="tenant"
           kind="tenant"
-          label={isReseller ? "Reseller" : "Customer"}
+          label={isReseller || isLimited ? "Reseller" : "Customer"}
           required={isReseller}
-          description={isReseller ? "The reseller's own account." : "Only for an operator with a browser phone."}
+          description={isLimited ? RESELLER_HINT : hint}
         />
-        {tenant && (
+        {tenant && !isLimited && (
           <PickerField
             name="extension"
             kind="extension"

@@ -2,10 +2,11 @@ import { Button, Code, Group, Modal, Stack, Switch } from "@mantine/core";
 import { useDisclosure } from "@mantine/hooks";
 import { KeyRound, Plus } from "lucide-react";
 import { useState } from "react";
-import { type Schemas, api } from "../../api";
+import { type Schemas, api, isLimitedRole } from "../../api";
 import { ConfirmButton, CopyField, DataTable, FormDialog, Page, PickerField, ROLE_LABELS } from "../../kit";
 import { SelectField, TextField, formatDate, formatDateTime, toSlug, useForm } from "../../kit";
 import { tenantName } from "../../kit/names";
+import { LIMITED_ROLES, RESELLER_HINT } from "./roles";
 
 type Token = Schemas["TokenView"];
 
@@ -13,6 +14,7 @@ const BLANK: Schemas["TokenBody"] = { role: "operator" };
 const ROLES = [
   { value: "operator", label: "Operator: the cluster and all customers" },
   { value: "reseller", label: "Reseller: one reseller's customers" },
+  ...LIMITED_ROLES,
   { value: "tenant_admin", label: "Administrator: one customer's configuration" },
   { value: "supervisor", label: "Supervisor: one customer's calls and queues" },
 ];
@@ -34,7 +36,11 @@ function NewTokenDialog({ onCreated, onClose }: { onCreated: (secret: string) =>
     <FormDialog form={form} title="Add API token" submitLabel="Create token" onClose={onClose}>
       <TextField name="id" label="Name" required placeholder="billing-export" data-autofocus />
       <SelectField name="role" label="Role" required options={ROLES} />
-      {form.values.role !== "operator" && <PickerField name="tenant" kind="tenant" label="Customer" required />}
+      {isLimitedRole(form.values.role) ? (
+        <PickerField name="tenant" kind="tenant" label="Reseller" description={RESELLER_HINT} />
+      ) : (
+        form.values.role !== "operator" && <PickerField name="tenant" kind="tenant" label="Customer" required />
+      )}
     </FormDialog>
   );
 }

@@ -3,6 +3,7 @@ import { useQuery } from "@tanstack/react-query";
 import { TriangleAlert } from "lucide-react";
 import { apiUrl, fetchAll, useGet } from "../../api";
 import { Loaded, Page, Section, Stat, StatGrid, formatNumber } from "../../kit";
+import { May } from "../../kit/rights";
 import { Checkup } from "./Checkup";
 import { type Cluster, ClusterBadges, ClusterMap } from "./ClusterMap";
 import { ClusterTime } from "./ClusterTime";
@@ -84,14 +85,18 @@ export default function ClusterPage() {
             <Section title="Sites and nodes">
               <ClusterMap cluster={cluster}>{(node) => <NodeDetails node={node} cluster={cluster} />}</ClusterMap>
             </Section>
-            <SurvivalMode hasQuorum={cluster.quorum} />
+            <May to="GET /v1/cluster/survival">
+              <SurvivalMode hasQuorum={cluster.quorum} />
+            </May>
           </>
         )}
       </Loaded>
-      <ClusterTime hasQuorum={query.data?.quorum ?? true} />
-      <ClusterVersion />
-      <PhoneFailover />
-      <Checkup />
+      <May to="GET /v1/cluster/checkup">
+        <ClusterTime hasQuorum={query.data?.quorum ?? true} />
+        <ClusterVersion />
+        <PhoneFailover />
+        <Checkup />
+      </May>
     </Page>
   );
 }

@@ -3,6 +3,7 @@ import { useDisclosure } from "@mantine/hooks";
 import { api } from "../../api";
 import { ConfirmButton, DescriptionList, FormDialog, TextField } from "../../kit";
 import { formatNumber, humanize, useAction, useForm } from "../../kit";
+import { May } from "../../kit/rights";
 import type { Cluster, Member } from "./ClusterMap";
 
 const NO_REASON: { reason?: string } = {};
@@ -78,7 +79,11 @@ export function NodeDetails({ node, cluster }: { node: Member; cluster: Cluster 
           typeof rebuilt === "number" && { label: "Index rebuild", value: `${rebuilt}%` },
         ]}
       />
-      {cluster.quorum && <Actions node={node} />}
+      {cluster.quorum && (
+        <May to="POST /v1/cluster/nodes/{node}/drain">
+          <Actions node={node} />
+        </May>
+      )}
     </>
   );
 }

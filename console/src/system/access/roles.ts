@@ -1,0 +1,8 @@
+/** The limited roles, as options of the staff and token forms. */
+export const LIMITED_ROLES = [
+  { value: "support", label: "Support: reads calls, and corrects call routing" },
+  { value: "billing", label: "Billing: invoices, payments and prices" },
+  { value: "viewer", label: "Viewer: reads what support and billing read" },
+];
+
+export const RESELLER_HINT = "Only for a reseller's staff, who see just its customers.";

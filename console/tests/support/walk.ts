@@ -1,0 +1,48 @@
+// Opens every page in the menu, its tabs, and the first detail page of each list.
+
+import { type Page, expect } from "@playwright/test";
+import { settled } from "./inspect.ts";
+
+/** Returns the faults of the open page. */
+type Inspect = (page: Page) => Promise<string[]>;
+
+async function inspectTabs(page: Page, inspect: Inspect): Promise<string[]> {
+  const faults = await inspect(page);
+  const tabs = page.getByRole("main").getByRole("tablist").first().getByRole("tab");
+  for (const tab of (await tabs.all()).slice(1)) {
+    await tab.click();
+    faults.push(...(await inspect(page)));
+  }
+  return faults;
+}
+
+/** Navigates as the console's links do, without loading the document again. */
+async function open(page: Page, path: string) {
+  await page.evaluate((to) => history.pushState(null, "", to), path);
+}
+
+const hrefs = (page: Page, selector: string) =>
+  page.locator(selector).evaluateAll((links) => links.map((link) => link.getAttribute("href") ?? ""));
+
+export async function walk(page: Page, inspect: Inspect, further = ["/account"]): Promise<string[]> {
+  await settled(page);
+  const paths = new Set([...(await hrefs(page, "nav[aria-label=Main] [role=group] a")), ...further]);
+  expect(paths.size, "pages in the sidebar").toBeGreaterThan(3);
+  const settings = [...paths].find((path) => path.endsWith("/all-settings"));
+  if (settings) {
+    expect(paths.size, "a tenant's sidebar is short").toBeLessThanOrEqual(15);
+    await open(page, settings);
+    await expect(page.getByRole("heading", { name: "Settings", exact: true })).toBeVisible();
+    for (const path of await hrefs(page, "main a.nav-link")) paths.add(path);
+  }
+  const lists = new Set(paths);
+  const faults: string[] = [];
+  for (const path of paths) {
+    await open(page, path);
+    await settled(page);
+    const [detail] = await hrefs(page, "main a.row-link");
+    if (detail && lists.has(path)) paths.add(detail);
+    faults.push(...(await inspectTabs(page, inspect)));
+  }
+  return faults;
+}
