@@ -4,6 +4,7 @@ import { ChevronRight } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { t } from "../i18n";
+import { type HistoryOf, HistorySection } from "./HistorySection";
 import { FailedReads } from "./states";
 
 interface PageProps {
@@ -16,12 +17,15 @@ interface PageProps {
   actions?: ReactNode;
   /** `narrow` suits a single form, and `full` a canvas. */
   width?: "narrow" | "normal" | "full";
+  /** Ends the page with this resource's change history. */
+  history?: HistoryOf;
   children?: ReactNode;
 }
 
 const MAX_WIDTH = { narrow: 820, normal: 1280, full: undefined };
 
-export function Page({ title, description, breadcrumbs, badge, actions, width = "normal", children }: PageProps) {
+export function Page(props: PageProps) {
+  const { title, description, breadcrumbs, badge, actions, width = "normal", history, children } = props;
   useDocumentTitle(title);
   return (
     <Stack gap="lg" maw={MAX_WIDTH[width]} mx="auto">
@@ -50,6 +54,7 @@ export function Page({ title, description, breadcrumbs, badge, actions, width = 
       </div>
       <FailedReads />
       {children}
+      {history && <HistorySection of={history} />}
     </Stack>
   );
 }

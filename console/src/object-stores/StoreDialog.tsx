@@ -87,7 +87,13 @@ export function StoreDialog({ saved, isFirst, onClose }: Props) {
   const holdsFiles = Boolean(saved?.stored_files);
   const disabled = holdsFiles && form.values.protected;
   return (
-    <FormDialog form={form} size="lg" title={saved ? `Edit ${saved.name}` : "Add object store"} onClose={onClose}>
+    <FormDialog
+      form={form}
+      history={{ kind: "object_store", key: saved?.name }}
+      size="lg"
+      title={saved ? `Edit ${saved.name}` : "Add object store"}
+      onClose={onClose}
+    >
       {!saved && <TextField name="name" label="Name" required />}
       <FieldRow>
         <TextField name="url" label="Endpoint" placeholder="https://s3.example.com" required disabled={disabled} />

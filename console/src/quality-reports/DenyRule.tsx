@@ -81,7 +81,13 @@ function Editor({ initial, isNew }: { initial: Rule; isNew: boolean }) {
     </ConfirmButton>
   );
   return (
-    <Page title={initial.name ?? "Add deny rule"} breadcrumbs={[LIST]} actions={!isNew && remove} width="narrow">
+    <Page
+      history={{ kind: "denied_phone", key: initial.name }}
+      title={initial.name ?? "Add deny rule"}
+      breadcrumbs={[LIST]}
+      actions={!isNew && remove}
+      width="narrow"
+    >
       <Form form={form} submitLabel="Save" onCancel={leave}>
         <Section title="Rule">
           {isNew && <TextField name="name" label="Name" required placeholder="t46s-old" />}

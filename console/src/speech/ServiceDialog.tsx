@@ -41,7 +41,13 @@ export function ServiceDialog({ saved, onClose }: { saved?: Service; onClose: ()
   }, [atOpenAi, form]);
   const isMoved = saved && saved.url !== form.values.url;
   return (
-    <FormDialog form={form} size="lg" title={saved ? `Edit ${saved.name}` : "Add speech service"} onClose={onClose}>
+    <FormDialog
+      form={form}
+      history={{ kind: "speech_service", key: saved?.name }}
+      size="lg"
+      title={saved ? `Edit ${saved.name}` : "Add speech service"}
+      onClose={onClose}
+    >
       {!saved && <TextField name="name" label="Name" description="Your customers see this name." required />}
       <TextField
         name="url"

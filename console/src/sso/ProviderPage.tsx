@@ -109,6 +109,7 @@ export default function ProviderPage() {
   );
   return (
     <Page
+      history={{ kind: "identity_provider", key: name }}
       title={query.data?.label || name}
       width="narrow"
       breadcrumbs={[{ label: t("Single sign-on"), href: page }]}

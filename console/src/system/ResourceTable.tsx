@@ -47,6 +47,17 @@ interface Props<Row, Values> {
 /** The operation on an item of the list. */
 const onItem = (method: "PUT" | "DELETE", list: ListPath) => `${method} ${list}/{key}` as Operation;
 
+const IRREGULAR_KINDS: Record<string, string> = {
+  dunning_policies: "dunning_policy",
+  stir_shaken: "stir_shaken_profile",
+};
+
+/** The change history's name for the items of a list. */
+function kindOf(list: ListPath): string {
+  const plural = list.replace(/.*\//, "").replaceAll("-", "_");
+  return IRREGULAR_KINDS[plural] ?? plural.slice(0, -1);
+}
+
 function Editor<Row extends Values, Values extends object>(
   props: Props<Row, Values> & Wording & { row?: Row; onClose: () => void },
 ) {
@@ -62,7 +73,14 @@ function Editor<Row extends Values, Values extends object>(
   });
   const title = row ? texts.edit((props.labelOf ?? props.keyOf)(row)) : texts.add;
   return (
-    <FormDialog form={form} needs={onItem("PUT", props.list)} title={title} size="lg" onClose={onClose}>
+    <FormDialog
+      form={form}
+      needs={onItem("PUT", props.list)}
+      title={title}
+      history={{ kind: kindOf(props.list), key: row && props.keyOf(row) }}
+      size="lg"
+      onClose={onClose}
+    >
       {props.fields(form.values, !row, form)}
     </FormDialog>
   );

@@ -20,7 +20,7 @@ export const typeOf = (entry: Entry) => apiWord(entry.kind);
 /** People know these by their number or address, so it stays beside the name. */
 const KNOWN_BY_KEY = ["extension", "mailbox", "user"];
 
-export function labelOf({ kind, key, display_name }: Entry): string {
+export function labelOf({ kind, key, display_name }: Pick<Entry, "kind" | "key" | "display_name">): string {
   if (!display_name) return kind === "number" ? formatPhone(key) : kind === "device" ? formatMac(key) : key;
   return KNOWN_BY_KEY.includes(kind) ? `${key} (${display_name})` : display_name;
 }

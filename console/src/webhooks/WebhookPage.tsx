@@ -76,6 +76,7 @@ export default function WebhookPage() {
   const status = useUrl<Status>(`${url}/status`, { every: 3_000, enabled: Boolean(query.data) }).data;
   return (
     <Page
+      history={{ kind: "webhook", key: name }}
       title={name}
       breadcrumbs={[{ label: t("Webhooks"), href: page }]}
       badge={query.data && <WebhookBadge webhook={query.data} />}

@@ -15,7 +15,7 @@ export async function settled(page: Page) {
   await page.waitForFunction(isSettled, undefined, { timeout: 30_000 });
 }
 
-/** Runs in the page. Text in `code`, `pre` and inputs may be technical. */
+/** Runs in the page. Text in `code`, `pre`, inputs and a change's values may be technical. */
 export function textFaults(): string[] {
   const patterns = {
     "raw id": /\b[0-9a-f]{24,}\b|\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-/,
@@ -31,7 +31,7 @@ export function textFaults(): string[] {
   const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
   while (walker.nextNode()) {
     const { parentElement: parent, textContent: text } = walker.currentNode;
-    if (!text || !parent?.checkVisibility() || parent.closest("code, pre, textarea")) continue;
+    if (!text || !parent?.checkVisibility() || parent.closest("code, pre, textarea, del, ins")) continue;
     for (const [name, pattern] of Object.entries(patterns)) if (pattern.test(text)) faults.push(`${name}: ${text}`);
   }
   return faults;

@@ -44,6 +44,7 @@ specs! {
     carriers: "carriers" in start,
     cdr_feeds: "cdr-feeds" in start,
     certificates: "certificates" in start,
+    changes: "changes" in start,
     chat: "chat" in start,
     commerce: "commerce" in start,
     crm: "crm" in start,

@@ -35,6 +35,7 @@ export default function DeckPage() {
   );
   return (
     <Page
+      history={{ kind: "rate_deck", key: name }}
       title={name}
       breadcrumbs={[DECKS]}
       badge={currency && <StatusBadge>{currency}</StatusBadge>}

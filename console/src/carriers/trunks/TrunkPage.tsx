@@ -113,7 +113,14 @@ export default function TrunkPage() {
   );
   const badge = query.data && <RegistrationBadge trunk={query.data} />;
   return (
-    <Page title={name} description={query.data?.proxy} breadcrumbs={[TRUNKS]} badge={badge} actions={actions}>
+    <Page
+      history={{ kind: "trunk", key: name }}
+      title={name}
+      description={query.data?.proxy}
+      breadcrumbs={[TRUNKS]}
+      badge={badge}
+      actions={actions}
+    >
       <Loaded query={query}>
         {(trunk) =>
           trunk.teams ? (

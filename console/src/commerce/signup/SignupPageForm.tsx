@@ -63,6 +63,7 @@ export default function SignupPageForm() {
   const page = useGet(PATH, { path: { key }, enabled: key !== "" });
   return (
     <Page
+      history={{ kind: "sign_up_page", key }}
       title={key ? `Sign-up page ${key}` : "Add sign-up page"}
       description="The page is public as soon as you save it. Changes to the account settings apply to later sign-ups."
       breadcrumbs={[LIST]}

@@ -56,6 +56,7 @@ export default function CrmPage() {
   );
   return (
     <Page
+      history={{ kind: "crm", key }}
       title={title}
       width="narrow"
       breadcrumbs={[{ label: "CRMs", href: tenantPath(tenant, "crms") }]}

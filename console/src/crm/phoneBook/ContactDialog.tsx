@@ -33,7 +33,13 @@ export function ContactDialog(props: { tenant: string; contact?: Contact; onClos
   const { numbers = [] } = form.values;
   const without = (index: number) => numbers.filter((_, other) => other !== index);
   return (
-    <FormDialog form={form} title={contact ? nameOf(contact) : t("Add contact")} size="lg" onClose={onClose}>
+    <FormDialog
+      form={form}
+      history={{ kind: "contact", key: contact && key }}
+      title={contact ? nameOf(contact) : t("Add contact")}
+      size="lg"
+      onClose={onClose}
+    >
       <FieldRow>
         <TextField name="name" label={t("Name")} data-autofocus />
         <TextField name="company" label={t("Company")} />

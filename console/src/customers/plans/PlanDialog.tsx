@@ -34,6 +34,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
     <FormDialog
       needs="PUT /v1/plans/{key}"
       form={form}
+      history={{ kind: "plan", key: plan.name }}
       size="lg"
       title={isNew ? "Add plan" : `Plan ${plan.title || plan.name}`}
       onClose={onClose}

@@ -103,7 +103,12 @@ export default function CustomerSettings() {
     <RenameButton name={name} save={(body) => api.put(NAME, { path: { tenant }, body })} />
   );
   return (
-    <Page title={t("Account settings")} description={description} width="narrow">
+    <Page
+      history={{ kind: "tenant", key: tenant }}
+      title={t("Account settings")}
+      description={description}
+      width="narrow"
+    >
       <Section title={name} description={t("The console and e-mails show this name.")} actions={rename} />
       <Loaded query={customer}>{(saved) => <SettingsForm tenant={tenant} saved={saved} />}</Loaded>
       {customer.data && may("DELETE /v1/tenants/{tenant}") && <DeleteCustomer tenant={tenant} />}

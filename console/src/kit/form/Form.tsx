@@ -4,6 +4,7 @@ import { EditConflict, errorText } from "../../api/error";
 import { useAllows, useIsFrozen } from "../../api/session";
 import type { Operation } from "../../api/types";
 import { t, verbatim } from "../../i18n";
+import { type HistoryOf, HistorySection } from "../HistorySection";
 import { ErrorAlert, FailedReads } from "../states";
 import { getPath } from "./paths";
 import type { FieldInfo, FormState } from "./useForm";
@@ -115,8 +116,10 @@ export function Form(props: FormProps) {
 }
 
 /** A form in a dialog. Render it only while it is open. A click beside it does not close it. */
-export function FormDialog(props: FormProps & { title: string; onClose: () => void; size?: string }) {
-  const { title, onClose, size, ...form } = props;
+export function FormDialog(
+  props: FormProps & { title: string; onClose: () => void; size?: string; history?: HistoryOf },
+) {
+  const { title, onClose, size, history, ...form } = props;
   return (
     <Modal
       opened
@@ -129,6 +132,7 @@ export function FormDialog(props: FormProps & { title: string; onClose: () => vo
       <Stack>
         <FailedReads />
         <Form onCancel={onClose} {...form} />
+        {history && <HistorySection of={history} />}
       </Stack>
     </Modal>
   );

@@ -52,10 +52,11 @@ export interface OpenApi {
   components: { schemas: Record<string, JsonSchema> };
 }
 
-export const useOpenApi = () =>
+export const useOpenApi = (enabled = true) =>
   useQuery({
     queryKey: ["openapi"],
     queryFn: () => request<OpenApi>("GET", "/v1/openapi.json"),
+    enabled,
     staleTime: Infinity,
     meta: { constant: true },
   });

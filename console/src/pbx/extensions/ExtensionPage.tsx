@@ -9,6 +9,7 @@ import { DeleteButton } from "../DeleteButton";
 import { EXTENSION, RegistrationBadge } from "./extension";
 import { ExtensionSettings } from "./ExtensionSettings";
 
+const ChangeTable = lazy(() => import("../../changes/ChangeTable"));
 const Greetings = lazy(() => import("../mailboxes/Greetings").then((module) => ({ default: module.Greetings })));
 const PhoneSetup = lazy(() => import("./PhoneSetup").then((module) => ({ default: module.PhoneSetup })));
 
@@ -68,6 +69,15 @@ export default function ExtensionPage() {
                 content: (
                   <Suspense fallback={<Loading />}>
                     <PhoneSetup extension={extension} />
+                  </Suspense>
+                ),
+              },
+              may("GET /v1/tenants/{tenant}/changes") && {
+                value: "history",
+                label: t("History"),
+                content: (
+                  <Suspense fallback={<Loading />}>
+                    <ChangeTable of={{ kind: "extension", key: number }} />
                   </Suspense>
                 ),
               },

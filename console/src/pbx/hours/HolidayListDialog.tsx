@@ -153,7 +153,13 @@ export function HolidayListDialog({ list, onSaved, onClose }: Props) {
     },
   });
   return (
-    <FormDialog form={form} title={saved ? labelOf(saved) : t("Add holiday list")} size="lg" onClose={onClose}>
+    <FormDialog
+      form={form}
+      history={{ kind: "holiday_list", key: list?.name }}
+      title={saved ? labelOf(saved) : t("Add holiday list")}
+      size="lg"
+      onClose={onClose}
+    >
       <TextField name="display_name" label={t("Name")} required />
       <PlaceField />
       <Divider label={t("Other closed days")} labelPosition="left" />

@@ -36,7 +36,13 @@ export function NightModeDialog({ mode, onSaved, onClose }: Props) {
     },
   });
   return (
-    <FormDialog form={form} title={saved ? labelOf(saved) : t("Add night mode")} size="lg" onClose={onClose}>
+    <FormDialog
+      form={form}
+      history={{ kind: "night_mode", key: mode?.name }}
+      title={saved ? labelOf(saved) : t("Add night mode")}
+      size="lg"
+      onClose={onClose}
+    >
       <TextField name="display_name" label={t("Name")} required />
       <FieldRow>
         <TextField

@@ -98,6 +98,7 @@ export default function MailboxPage(): ReactElement {
   return (
     <Page
       width="narrow"
+      history={{ kind: "mailbox", key: number }}
       title={number ? labelOf(query.data ?? { number }) : t("New shared mailbox")}
       breadcrumbs={[{ label: t("Shared mailboxes"), href: tenantPath(tenant, "mailboxes") }]}
       actions={deletion}

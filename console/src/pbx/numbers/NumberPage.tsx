@@ -122,6 +122,7 @@ export default function NumberPage() {
   return (
     <Page
       width="narrow"
+      history={{ kind: "number", key }}
       title={formatPhone(key)}
       description={
         isDid(key)

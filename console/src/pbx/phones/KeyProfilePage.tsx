@@ -60,6 +60,7 @@ export default function KeyProfilePage() {
   return (
     <Page
       width="narrow"
+      history={{ kind: "key_profile", key: name }}
       title={title || t("Add key profile")}
       breadcrumbs={[{ label: t("Key profiles"), href: tenantPath(tenant, "key-profiles") }]}
       actions={deletion}

@@ -103,6 +103,7 @@ export default function PhonePage() {
   return (
     <Page
       width="narrow"
+      history={{ kind: "device", key: mac }}
       title={modelLabel(query.data?.vendor, query.data?.model) || t("Desk phone")}
       description={t("MAC address {mac}", { mac: formatMac(mac) })}
       breadcrumbs={[{ label: t("Desk phones"), href: tenantPath(tenant, "phones") }]}

@@ -82,6 +82,7 @@ export function RoutedPage({ type, actions, children }: PageProps) {
   return (
     <Page
       width="narrow"
+      history={{ kind: type.kind, key: name }}
       title={title || type.texts.untitled}
       breadcrumbs={[{ label: type.title, href: list }]}
       actions={

@@ -54,6 +54,7 @@ export default function UserPage() {
   return (
     <Page
       width="narrow"
+      history={{ kind: "user", key: email }}
       title={query.data?.name || email}
       description={query.data?.name && email}
       breadcrumbs={[{ label: t("Users"), href: tenantPath(tenant, "users") }]}

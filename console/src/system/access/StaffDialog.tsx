@@ -42,6 +42,7 @@ export function StaffDialog({ user, onCreated, onClose }: Props) {
   return (
     <FormDialog
       form={form}
+      history={{ kind: "user", key: user?.email }}
       title={user ? `Edit ${user.email}` : "Invite user"}
       submitLabel={user ? "Save" : "Send invitation"}
       size="lg"
