@@ -34,6 +34,7 @@ export const TITLES: Record<string, Record<string, string>> = {
     voicemail: t("Voicemail"),
     caller_id: t("Outbound caller ID"),
     allow: t("Allowed destinations"),
+    call_barring: t("Call barring"),
     asks_pin: t("Ask for the PIN before outbound calls"),
     unlisted: t("Hide from dial-by-name"),
     always: t("All calls"),

@@ -243,3 +243,19 @@ test("invites a user, and schedules a wake-up call", async ({ page, api, makeTen
   await click(page, "Schedule");
   await expect(page.getByRole("row", { name: /102.*7:30.*Wake-up call/ })).toBeVisible();
 });
+
+test("sets, corrects and removes an extension's call barring", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const rules = async () => (await api.get<Schemas["Extension"]>(`/v1/tenants/${tenant}/extensions/101`)).call_barring;
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions/101` });
+  await field(page, "Call barring").fill("forbid 102");
+  await click(page, "Save");
+  await expect(field(page, "Call barring")).toHaveAttribute("aria-invalid", "true");
+  await field(page, "Call barring").fill("deny 102\n\n deny +.\n");
+  await click(page, "Save");
+  await expect.poll(rules).toEqual(["deny 102", "deny +."]);
+  await page.reload();
+  await field(page, "Call barring").clear();
+  await click(page, "Save");
+  await expect.poll(rules).toBeUndefined();
+});

@@ -113,7 +113,8 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
       const numbers = { mobile: toNumber(values.mobile), caller_id: toNumber(values.caller_id) };
       // The server keeps the networks if they are omitted.
       const pbx = values.pbx && { ...values.pbx, networks: values.pbx.networks ?? [] };
-      const body = { ...values, ...numbers, pbx, location: locationOf(values, extension) };
+      const call_barring = values.call_barring?.map((rule) => rule.trim()).filter(Boolean);
+      const body = { ...values, ...numbers, pbx, call_barring, location: locationOf(values, extension) };
       return api.put(EXTENSION, { path, body });
     },
     success: t("Extension saved"),

@@ -1,6 +1,6 @@
-import { Checkbox, Group, Switch } from "@mantine/core";
+import { Checkbox, Group, Switch, Textarea } from "@mantine/core";
 import type { Schemas } from "../../api";
-import { t } from "../../i18n";
+import { t, verbatim } from "../../i18n";
 import { FieldRow, NumberField, Section, SelectField, SwitchField, useField } from "../../kit";
 import { toOptions } from "../fields";
 import { useRecordingNote } from "../RecordSwitch";
@@ -43,10 +43,31 @@ function OutboundCalls() {
   );
 }
 
+function CallBarring() {
+  const label = t("Call barring");
+  const { value, error, onChange } = useField<string[] | null>("call_barring", { label });
+  const description = t(
+    "One rule on each line; the first match decides. Start outside numbers with +. " +
+      "X stands for a digit, and a final dot for further digits.",
+  );
+  return (
+    <Textarea
+      {...{ label, description, error }}
+      rows={3}
+      resize="vertical"
+      spellCheck={false}
+      placeholder={t("Example: {rules}", { rules: verbatim("\npermit +44[12].\ndeny +.") })}
+      value={value?.join("\n") ?? ""}
+      onChange={(event) => onChange(event.currentTarget.value.split("\n"))}
+    />
+  );
+}
+
 export function Permissions() {
   return (
     <Section title={t("Permissions")}>
       <OutboundCalls />
+      <CallBarring />
       <SwitchField
         name="asks_pin"
         label={t("Ask for the PIN before outbound calls")}
