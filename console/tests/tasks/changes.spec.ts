@@ -1,5 +1,6 @@
 import { SIP_PASSWORD, expect, openPage, test, unique } from "../fixtures.ts";
 import { pageFaults } from "../support/inspect.ts";
+import { SipAgent } from "../support/sipAgent.ts";
 
 test("an administrator undoes a forward, and learns what cannot be undone", async ({
   page,
@@ -59,4 +60,29 @@ test("an operator undoes a change in the dialog of a small resource", async ({ p
     .click();
   await page.getByRole("dialog", { name: "Undo this action?" }).getByRole("button", { name: "Undo" }).click();
   await expect(page.getByRole("textbox", { name: /^Monthly/ })).toHaveValue(/^1/);
+});
+
+test("support finds why a phone does not ring, and undoes the cause", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const url = `/v1/tenants/${tenant}`;
+  const account = { number: "101", login: "101", domain: `${tenant}.example.com`, password: SIP_PASSWORD };
+  const mistyped = await SipAgent.start(61, { ...account, password: "mistyped" });
+  await expect(mistyped.register()).rejects.toThrow();
+  await api.put(`${url}/queues/help`, { display_name: "Help line", agents: ["101"] });
+  await api.put(`${url}/ring-groups/desk`, {
+    display_name: "Front desk",
+    members: [{ to: "101" }, { to: "102" }],
+  });
+  await api.put(`${url}/ring-groups/desk/members/101`, { logged_in: false });
+  await api.put(`${url}/reach/101`, { do_not_disturb: true, forward: { always: "102" } });
+  await logIn("support", { path: `/t/${tenant}/extensions/101` });
+  await page.getByRole("tab", { name: "Diagnosis" }).click();
+  const panel = page.getByRole("region", { name: "Why does the phone not ring?" });
+  await expect(panel).toContainText(/No phone is.*password is wrong.*disturb is on.*to 102.*Front desk.*Help line/);
+  expect(await pageFaults(page)).toEqual([]);
+
+  await (await SipAgent.start(62, account)).register();
+  await page.getByRole("button", { name: "Undo" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Undo" }).click();
+  await expect(panel).not.toContainText("Does not ring");
 });

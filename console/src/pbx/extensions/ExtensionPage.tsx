@@ -10,6 +10,7 @@ import { EXTENSION, RegistrationBadge } from "./extension";
 import { ExtensionSettings } from "./ExtensionSettings";
 
 const ChangeTable = lazy(() => import("../../changes/ChangeTable"));
+const Diagnosis = lazy(() => import("./Diagnosis"));
 const Greetings = lazy(() => import("../mailboxes/Greetings").then((module) => ({ default: module.Greetings })));
 const PhoneSetup = lazy(() => import("./PhoneSetup").then((module) => ({ default: module.PhoneSetup })));
 
@@ -72,6 +73,16 @@ export default function ExtensionPage() {
                   </Suspense>
                 ),
               },
+              may("GET /v1/tenants/{tenant}/registrations/refused") &&
+                role !== "supervisor" && {
+                  value: "diagnosis",
+                  label: t("Diagnosis"),
+                  content: (
+                    <Suspense fallback={<Loading />}>
+                      <Diagnosis extension={extension} />
+                    </Suspense>
+                  ),
+                },
               may("GET /v1/tenants/{tenant}/changes") && {
                 value: "history",
                 label: t("History"),
