@@ -54,11 +54,11 @@ export async function choose(scope: Page | Locator, label: string | RegExp, opti
   await page.getByRole("option", { name: option }).first().click();
 }
 
-/** Opens a tenant's page by its entry in the sidebar, or else under "Settings". */
+/** Opens a page by its entry in the sidebar, or else under "Settings" or "More". */
 export async function openPage(page: Page, name: string) {
   const sidebar = page.getByRole("navigation", { name: "Main" });
   const entry = sidebar.getByRole("link", { name, exact: true });
-  const settings = sidebar.getByRole("link", { name: "Settings", exact: true });
+  const settings = sidebar.getByRole("link", { name: /^(Settings|More)$/ }).first();
   await expect(settings).toBeVisible();
   if (await entry.isVisible()) return entry.click();
   await settings.click();

@@ -1,18 +1,19 @@
 import { SimpleGrid, Text } from "@mantine/core";
 import type { ReactNode } from "react";
-import { useSession, useTenant } from "../api";
+import { useSession } from "../api";
+import { useScope } from "../calls/scope";
 import { language, rich, t } from "../i18n";
 import { Page, Section, TextLink, tenantPath } from "../kit";
-import { useMenu } from "./menu";
+import { settingsPage, useMenu } from "./menu";
 import { navGroups } from "./registry";
 import { NavLink } from "./Sidebar";
 
-/** The tenant's pages that are not in the sidebar. */
+/** The pages that are not in the sidebar. */
 export default function SettingsPage(): ReactNode {
-  const [session, tenant] = [useSession(), useTenant()];
+  const [session, tenant] = [useSession(), useScope()];
   const { settings, unpaid } = useMenu(tenant);
   return (
-    <Page title={t("Settings")} description={t("Settings, reports and tools that you need less often.")}>
+    <Page title={settingsPage(tenant).label} description={t("Settings, reports and tools that you need less often.")}>
       <SimpleGrid cols={{ base: 1, sm: 2, lg: 3 }}>
         {navGroups(session, tenant, settings).map(({ group, label, entries }) => (
           <Section key={group} title={label}>
@@ -24,7 +25,7 @@ export default function SettingsPage(): ReactNode {
           </Section>
         ))}
       </SimpleGrid>
-      {unpaid.length > 0 && (
+      {tenant && unpaid.length > 0 && (
         <Text size="sm" c="dimmed">
           {rich("Not in your plan: {features}. See the <link>shop</link>.", {
             features: new Intl.ListFormat(language).format(unpaid.map(({ label }) => label)),

@@ -5,7 +5,7 @@ import { Suspense } from "react";
 import { Link, useLocation } from "wouter";
 import { isProvider, useSession } from "../api";
 import { t } from "../i18n";
-import { settingsPath, useMenu } from "./menu";
+import { settingsPage, useMenu } from "./menu";
 import { type NavEntry, activeEntry, navGroups } from "./registry";
 
 export function NavLink({ entry, isActive }: { entry: NavEntry; isActive: boolean }) {
@@ -56,11 +56,11 @@ export function Sidebar({ tenant }: { tenant?: string }) {
             ))}
         </div>
       ))}
-      {tenant && settings.length > 0 && (
+      {settings.length > 0 && (
         <div role="group" className="nav-settings">
           <NavLink
-            entry={{ group: "system", href: settingsPath(tenant), label: t("Settings"), icon: Settings }}
-            isActive={path === settingsPath(tenant)}
+            entry={{ group: "system", ...settingsPage(tenant), icon: Settings }}
+            isActive={path === settingsPage(tenant).href}
           />
           {active && settings.includes(active) && <NavLink entry={active} isActive />}
         </div>

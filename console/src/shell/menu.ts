@@ -1,11 +1,13 @@
-// Divides a tenant's pages between the sidebar and the page "Settings".
+// Divides the menu between the sidebar and a page of links: a tenant's "Settings", or the provider's "More".
 
 import { type Session, useGet, useMay, useSession } from "../api";
+import { t } from "../i18n";
 import { tenantPath } from "../kit/hooks";
 import { type NavEntry, navEntries } from "./registry";
 
 /** The page that lists the entries which are not in the sidebar. */
-export const settingsPath = (tenant: string): string => tenantPath(tenant, "all-settings");
+export const settingsPage = (tenant?: string) =>
+  tenant ? { href: tenantPath(tenant, "all-settings"), label: t("Settings") } : { href: "/more", label: t("More") };
 
 const SET_UP = ["", "extensions", "numbers", "ring-groups", "hours"];
 const SUPPORT = [...SET_UP, "history", "cdrs", "live-calls", "recordings", "registrations", "billing", "orders"];
@@ -20,7 +22,17 @@ const DAILY: Record<Session["role"], string[]> = {
   user: [...DESK, "wallboard", "call-handling", "phone-book", "sms", "scheduled-calls"],
 };
 
-const isDaily = ({ href }: NavEntry, { role }: Session): boolean => DAILY[role].includes(href.split("/")[3] ?? "");
+/** The provider's pages of an operator's daily work. Only a demo has the last. */
+const PROVIDER_DAILY = [
+  ...["/", "/reports", "/alerts", "/customers", "/invoices", "/orders", "/shipments", "/port-orders", "/trunks"],
+  ...["/rate-decks", "/cdrs", "/live-calls", "/registrations", "/cluster", "/changes", "/demo"],
+];
+
+function isDaily({ href }: NavEntry, { role, limitedTo }: Session, tenant?: string): boolean {
+  if (tenant) return DAILY[role].includes(href.split("/")[3] ?? "");
+  // The menus of resellers and of billing staff are short.
+  return role === "reseller" || limitedTo === "billing" || PROVIDER_DAILY.includes(href);
+}
 
 /**
  * The paid features that the shop offers and the tenant has not bought. The catalogue omits private plans and hidden
@@ -47,14 +59,14 @@ interface Menu {
   unpaid: NavEntry[];
 }
 
-/** The menu of `tenant`, or the provider's, which has all its entries in the sidebar. */
+/** The menu of `tenant`, or the provider's. */
 export function useMenu(tenant?: string): Menu {
   const session = useSession();
   const missing = useMissingFeatures(tenant);
   const menu: Menu = { daily: [], settings: [], unpaid: [] };
   for (const entry of navEntries(session, tenant)) {
     if (entry.feature && missing.includes(entry.feature)) menu.unpaid.push(entry);
-    else menu[tenant === undefined || isDaily(entry, session) ? "daily" : "settings"].push(entry);
+    else menu[isDaily(entry, session, tenant) ? "daily" : "settings"].push(entry);
   }
   return menu;
 }

@@ -5,7 +5,17 @@ import type { ComponentType } from "react";
 import type { Operation, Session } from "../api";
 
 export type NavGroup =
-  "overview" | "customers" | "sales" | "numbers" | "carriers" | "pbx" | "desk" | "calls" | "billing" | "integrations" | "system";
+  | "overview"
+  | "customers"
+  | "sales"
+  | "numbers"
+  | "carriers"
+  | "pbx"
+  | "desk"
+  | "calls"
+  | "billing"
+  | "integrations"
+  | "system";
 
 export interface PageRoute {
   /** A wouter pattern. A tenant's pages start with `/t/:tenant`. */
@@ -16,7 +26,7 @@ export interface PageRoute {
   needs?: Operation;
   /** A further condition for the page. `tenant` is the tenant in the URL. */
   when?: (session: Session, tenant?: string) => boolean;
-  /** A tenant's entry is under "Settings", unless `DAILY` in menu.ts puts it into the sidebar. */
+  /** An entry is under "Settings" or "More", unless menu.ts puts it into the sidebar. */
   nav?: {
     group: NavGroup;
     label: string;

@@ -28,11 +28,11 @@ export async function walk(page: Page, inspect: Inspect, further = ["/account"])
   await settled(page);
   const paths = new Set([...(await hrefs(page, "nav[aria-label=Main] [role=group] a")), ...further]);
   expect(paths.size, "pages in the sidebar").toBeGreaterThan(3);
-  const settings = [...paths].find((path) => path.endsWith("/all-settings"));
+  const settings = [...paths].find((path) => path.endsWith("/all-settings") || path === "/more");
   if (settings) {
-    expect(paths.size, "a tenant's sidebar is short").toBeLessThanOrEqual(15);
+    expect(paths.size, "the sidebar is short").toBeLessThanOrEqual(settings === "/more" ? 17 : 15);
     await open(page, settings);
-    await expect(page.getByRole("heading", { name: "Settings", exact: true })).toBeVisible();
+    await expect(page.getByRole("heading", { name: /^(Settings|More)$/ })).toBeVisible();
     for (const path of await hrefs(page, "main a.nav-link")) paths.add(path);
   }
   const lists = new Set(paths);

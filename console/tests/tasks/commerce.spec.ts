@@ -1,5 +1,5 @@
 import type { Locator, Page } from "@playwright/test";
-import { type Schemas, choose, expect, test, unique } from "../fixtures";
+import { type Schemas, choose, expect, openPage, test, unique } from "../fixtures";
 
 const fill = (page: Page, name: string, text: string) => page.getByRole("textbox", { name, exact: true }).fill(text);
 const press = (scope: Page | Locator, name: string) => scope.getByRole("button", { name, exact: true }).click();
@@ -18,7 +18,7 @@ test("an operator puts a range on sale", async ({ page, api, makeTenant, logIn }
   await press(page, "Save");
   await expect(page.getByText("Range saved")).toBeVisible();
 
-  await page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: "Products" }).click();
+  await openPage(page, "Products");
   await press(page, "Add product");
   await fill(page, "Name", name);
   await page.getByLabel("Prefixes", { exact: true }).first().fill(block);
@@ -102,7 +102,7 @@ test("an operator imports a statement, assigns a transfer, and finds it in the j
   await press(page, "Book transfer");
   await expect(row).toContainText("Booked");
 
-  await page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: "Accounting" }).click();
+  await openPage(page, "Accounting");
   await expect(page.getByRole("row", { name: tenant })).toContainText("£12.34");
   await page.getByRole("tab", { name: "Balances" }).click();
   await page.getByRole("searchbox", { name: "Search closing balances" }).fill(tenant);

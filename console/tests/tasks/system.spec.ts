@@ -1,4 +1,4 @@
-import { type Schemas, TANDEM_URL, choose, expect, test, unique } from "../fixtures";
+import { type Schemas, TANDEM_URL, choose, expect, openPage, test, unique } from "../fixtures";
 
 test("an operator invites a colleague, and creates and revokes an API token", async ({ page, api, logIn }) => {
   const [email, name] = [`${unique("noc")}@example.com`, unique("export")];
@@ -11,7 +11,7 @@ test("an operator invites a colleague, and creates and revokes an API token", as
   expect(await api.get<Schemas["User"]>(`/v1/users/${email}`)).toMatchObject({ role: "operator" });
   await page.getByRole("button", { name: "Done" }).click();
 
-  await page.getByRole("link", { name: "API tokens" }).click();
+  await openPage(page, "API tokens");
   await page.getByRole("button", { name: "Add token" }).click();
   await dialog.getByRole("textbox", { name: "Name" }).fill(name);
   await dialog.getByRole("button", { name: "Create token" }).click();
