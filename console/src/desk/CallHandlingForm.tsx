@@ -16,7 +16,7 @@ import { WakeUpCall } from "./handling/WakeUpCall";
 
 type Props = ExtensionRef & { saved: CallHandling };
 
-function DoNotDisturb({ saved, ...path }: Props): ReactElement {
+export function DoNotDisturb({ saved, ...path }: Props): ReactElement {
   const toggle = useAction((isOn: boolean) => saveChanges(path, { do_not_disturb: isOn }).then(refreshed));
   return (
     <Section>

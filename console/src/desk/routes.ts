@@ -1,4 +1,4 @@
-import { ConciergeBell, Gauge, PhoneForwarded, Voicemail } from "lucide-react";
+import { ConciergeBell, Gauge, House, PhoneForwarded, Voicemail } from "lucide-react";
 import { lazy } from "react";
 import { type Session, ownExtension } from "../api";
 import { t } from "../i18n";
@@ -11,6 +11,12 @@ const hasOrManagesExtension = (session: Session, tenant?: string): boolean =>
 const UnreadBadge = lazy(() => import("./voicemail/UnreadBadge"));
 
 export const routes: PageRoute[] = [
+  {
+    path: "/t/:tenant/start",
+    when: (session, tenant) => session.role === "user" && Boolean(ownExtension(session, tenant)),
+    load: () => import("./StartPage"),
+    nav: { group: "overview", label: t("My phone"), icon: House },
+  },
   {
     path: "/t/:tenant/reception",
     needs: "GET /v1/tenants/{tenant}/busy",

@@ -45,7 +45,14 @@ function outcomeOf(call: Interaction, extension: string): string {
     : t("Answered by {other}", { other });
 }
 
-function Entry({ call, extension }: { call: Interaction; extension: string }): ReactElement {
+interface EntryProps {
+  call: Interaction;
+  extension: string;
+  /** Replaces the button that calls the other party. */
+  action?: ReactElement | null;
+}
+
+export function Entry({ call, extension, action }: EntryProps): ReactElement {
   const isIncoming = call.from !== extension;
   const isMissed = isIncoming && call.outcome !== "answered" && call.outcome_detail !== "blocked";
   const Icon = isMissed ? PhoneMissed : isIncoming ? PhoneIncoming : PhoneOutgoing;
@@ -63,7 +70,8 @@ function Entry({ call, extension }: { call: Interaction; extension: string }): R
           {formatStart(call.started_at)} · {outcomeOf(call, extension)}
         </Text>
       </Box>
-      {isDialable(number) && (
+      {action}
+      {action === undefined && isDialable(number) && (
         <ActionIcon variant="default" aria-label={t("Call {number}", { number: formatPhone(number) })} onClick={dial}>
           <Phone size={14} />
         </ActionIcon>

@@ -11,11 +11,10 @@ import { History } from "./History";
 import { isDtmfKey } from "./Keypad";
 import classes from "./phone.module.css";
 import { PushSwitch } from "./PushSwitch";
-import { send, usePhoneState } from "./store";
+import { PANEL_ID, send, usePhoneState } from "./store";
 
 const PhoneBookSearch = lazy(() => import("../crm/phoneBook/PhoneBookSearch"));
 
-export const PANEL_ID = "softphone";
 const VIEWS = [
   { value: "keypad", label: t("Keypad") },
   { value: "contacts", label: t("Contacts") },

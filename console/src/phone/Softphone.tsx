@@ -6,10 +6,10 @@ import { t } from "../i18n";
 import { setIceServers } from "./engine/ice";
 import type { SipAccount } from "./engine/phone";
 import { startPhone } from "./engine/tabs";
-import { PANEL_ID, Panel } from "./Panel";
+import { Panel } from "./Panel";
 import classes from "./phone.module.css";
 import { statusOf } from "./status";
-import { setPanelOpen, usePhoneState } from "./store";
+import { openPanel, setPanelOpen, usePhoneState } from "./store";
 
 const SESSION_POLL_MS = 30_000;
 
@@ -38,10 +38,6 @@ export default function Softphone({ account: first, nodes }: { account: SipAccou
     () => startPhone({ extension, uri, username, password, push_key }, nodeList.split(" ")),
     [extension, uri, username, password, push_key, nodeList],
   );
-  const open = (): void => {
-    setPanelOpen(true);
-    requestAnimationFrame(() => document.getElementById(PANEL_ID)?.focus());
-  };
   const close = (): void => {
     setPanelOpen(false);
     button.current?.focus();
@@ -57,7 +53,7 @@ export default function Softphone({ account: first, nodes }: { account: SipAccou
         style={{ "--status": `var(--tone-${tone})` }}
         aria-label={t("Phone: {label}", { label })}
         aria-expanded={state.isPanelOpen}
-        onClick={state.isPanelOpen ? close : open}
+        onClick={state.isPanelOpen ? close : openPanel}
       >
         <Phone size={16} />
         <span className={classes.dot} />

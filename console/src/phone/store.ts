@@ -9,6 +9,8 @@ interface Snapshot extends PhoneState {
   isPanelOpen: boolean;
 }
 
+export const PANEL_ID = "softphone";
+
 let snapshot: Snapshot = { ...INITIAL_STATE, available: false, isPanelOpen: false };
 let receiver: ((command: Command) => void) | undefined;
 const listeners = new Set<() => void>();
@@ -39,3 +41,9 @@ export function publish(state: PhoneState): void {
 export const setPanelOpen = (isPanelOpen: boolean): void => update({ ...snapshot, isPanelOpen });
 export const send = (command: Command): void => receiver?.(command);
 export const usePhoneState = (): Snapshot => useSyncExternalStore(subscribe, () => snapshot);
+
+/** Opens the panel, and moves the focus into it. */
+export function openPanel(): void {
+  setPanelOpen(true);
+  requestAnimationFrame(() => document.getElementById(PANEL_ID)?.focus());
+}

@@ -19,7 +19,7 @@ const DAILY: Record<Session["role"], string[]> = {
   reseller: SUPPORT,
   tenant_admin: [...SET_UP, ...DESK, "billing", "shop"],
   supervisor: [...DESK, "wallboard", "call-handling", "phone-book", "queues", "live-calls", "missed-calls", "usage"],
-  user: [...DESK, "wallboard", "call-handling", "phone-book", "sms", "scheduled-calls"],
+  user: ["start", ...DESK, "wallboard", "call-handling", "phone-book", "sms", "scheduled-calls"],
 };
 
 /** The provider's pages of an operator's daily work. Only a demo has the last. */

@@ -74,7 +74,7 @@ export function landingPath(session: Session): string {
     reseller: "/customers",
     tenant_admin: home,
     supervisor: `${home}/wallboard`,
-    user: `${home}/reception`,
+    user: `${home}/start`,
   }[session.role];
   const paths = navGroups(session, tenant).flatMap(({ entries }) => entries.map(({ href }) => href));
   return paths.includes(preferred) ? preferred : (paths[0] ?? "/account");

@@ -133,3 +133,28 @@ test("a supervisor watches a queue, and monitors, whispers and barges", async ({
   await ann.shows("Ready");
   await ben.shows("Connected");
 });
+
+test("a user returns a missed call from the start page and from the history", async ({ office }) => {
+  const [ann, ben] = await Promise.all([office.phoneOf("101"), office.phoneOf("102")]);
+  const { page } = ann;
+  await ben.dial("101");
+  await ann.shows("Incoming call");
+  await ben.press("Hang up");
+  await ann.shows("Ready");
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.goto("/");
+  const callBack = async () => {
+    await page.getByRole("button", { name: "Call back: 102" }).click();
+    await ben.answer();
+    await ben.press("Hang up");
+    await ann.shows("Ready");
+    await ann.press("Close phone");
+  };
+  await expect(page.getByRole("region", { name: "Recent calls" })).toContainText(/Ben.*Missed/);
+  await callBack();
+  await page.getByRole("button", { name: "Keypad" }).click();
+  await ann.press("Close phone");
+  await page.getByRole("link", { name: "All calls" }).click();
+  await expect(page.getByRole("heading", { name: "Call history" })).toBeVisible();
+  await callBack();
+});

@@ -1,6 +1,6 @@
 // One row for each call of a tenant, or of the user's own extension.
 
-import { Alert, Button } from "@mantine/core";
+import { Alert, Button, Group } from "@mantine/core";
 import { History, SearchX, X } from "lucide-react";
 import { useGet, useSession, useTenant } from "../../api";
 import { t } from "../../i18n";
@@ -9,6 +9,7 @@ import { formatDuration, formatMoney, formatPhone, humanize, tenantPath } from "
 import { BlockButton } from "../../pbx/blocklist/BlockButton";
 import { Callee, Party, StartTime } from "../display";
 import { PeriodFilter, useRecordQuery } from "../records/RecordFilters";
+import { CallBackButton } from "./CallBackButton";
 import { type Interaction, Result } from "./display";
 
 const options = (...values: string[]) => values.map((value) => ({ value, label: humanize(value) }));
@@ -48,7 +49,15 @@ const COLUMNS: Column<Interaction>[] = [
     cell: (call) => (call.talk_s ? formatDuration(call.talk_s) : undefined),
   },
   { header: t("Cost"), align: "right", secondary: true, cell: (call) => formatMoney(call.cost, call.currency) },
-  { header: "", cell: (call) => <BlockButton call={call} size="compact-xs" /> },
+  {
+    header: "",
+    cell: (call) => (
+      <Group gap={6} justify="flex-end">
+        <CallBackButton call={call} size="compact-xs" />
+        <BlockButton call={call} size="compact-xs" />
+      </Group>
+    ),
+  },
 ];
 
 const CSV_FIELDS = [
