@@ -6,6 +6,7 @@ import { t } from "../i18n";
 import { formatPhone } from "../kit/format";
 import { useFeatureCodes } from "../pbx/codes/useFeatureCodes";
 import { startCallDrag } from "./drag";
+import { type Shortcut, shortcutProps } from "./keyboard";
 import { Keypad } from "./Keypad";
 import { MoveToMobile } from "./MoveToMobile";
 import classes from "./phone.module.css";
@@ -41,12 +42,20 @@ interface ControlProps {
   icon: LucideIcon;
   label: string;
   isOn: boolean;
+  shortcut?: Shortcut;
   onClick: () => void;
 }
 
-function Control({ icon: Icon, label, isOn, onClick }: ControlProps): ReactElement {
+function Control({ icon: Icon, label, isOn, shortcut, onClick }: ControlProps): ReactElement {
   return (
-    <Button variant={isOn ? "filled" : "default"} h={52} px={0} fz="xs" onClick={onClick}>
+    <Button
+      variant={isOn ? "filled" : "default"}
+      h={52}
+      px={0}
+      fz="xs"
+      onClick={onClick}
+      {...(shortcut && shortcutProps(shortcut))}
+    >
       <Stack gap={4} align="center">
         <Icon size={18} />
         {label}
@@ -68,12 +77,14 @@ function Controls({ call, canTransfer }: { call: CallState; canTransfer: boolean
           icon={isMuted ? MicOff : Mic}
           label={isMuted ? t("Unmute") : t("Mute")}
           isOn={isMuted}
+          shortcut="mute"
           onClick={toggleMute}
         />
         <Control
           icon={isHeld ? Play : Pause}
           label={isHeld ? t("Resume") : t("Hold")}
           isOn={isHeld}
+          shortcut="hold"
           onClick={toggleHold}
         />
         {canTransfer && (
@@ -121,12 +132,18 @@ export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call
         </>
       ) : (
         <Group grow gap={6}>
-          <Button color={HANG_UP_COLOR} leftSection={<PhoneOff size={16} />} onClick={() => send({ type: "hangUp" })}>
+          <Button
+            color={HANG_UP_COLOR}
+            {...shortcutProps("hangUp")}
+            leftSection={<PhoneOff size={16} />}
+            onClick={() => send({ type: "hangUp" })}
+          >
             {t("Hang up")}
           </Button>
           {isRinging && (
             <Button
               color={CALL_COLOR}
+              {...shortcutProps("answer")}
               leftSection={<Phone size={16} />}
               loading={active.isAnswering}
               onClick={() => send({ type: "answer" })}

@@ -8,6 +8,7 @@ import { Devices } from "./Devices";
 import { Dialer } from "./Dialer";
 import type { SipAccount } from "./engine/phone";
 import { History } from "./History";
+import { useCallFocus } from "./keyboard";
 import { isDtmfKey } from "./Keypad";
 import classes from "./phone.module.css";
 import { PushSwitch } from "./PushSwitch";
@@ -43,6 +44,7 @@ function IdlePhone({ account }: { account: SipAccount }): ReactElement {
 export function Panel({ account, onClose }: { account: SipAccount; onClose: () => void }): ReactElement {
   const state = usePhoneState();
   const { call, message } = state;
+  useCallFocus(call?.phase);
   const [showsDevices, setShowsDevices] = useState(false);
   const onKeyDown = ({ key, target }: KeyboardEvent): void => {
     if (key === "Escape") onClose();

@@ -6,6 +6,7 @@ import { t } from "../i18n";
 import { setIceServers } from "./engine/ice";
 import type { SipAccount } from "./engine/phone";
 import { startPhone } from "./engine/tabs";
+import { useShortcuts } from "./keyboard";
 import { Panel } from "./Panel";
 import classes from "./phone.module.css";
 import { statusOf } from "./status";
@@ -30,6 +31,7 @@ function useCurrentAccount(account: SipAccount, isInCall: boolean): SipAccount {
 export default function Softphone({ account: first, nodes }: { account: SipAccount; nodes: string[] }): ReactElement {
   const state = usePhoneState();
   const account = useCurrentAccount(first, Boolean(state.call));
+  useShortcuts(state);
   const button = useRef<HTMLButtonElement>(null);
   const { extension, uri, username, password, push_key } = account;
   // Stopping the phone ends its call, so an equal session in a new object must not restart it.

@@ -97,3 +97,28 @@ test("the phone connects although each node takes three seconds to accept it", a
   await logIn("user", { tenant: office.tenant, extension: "101", page });
   await expect(page.getByRole("button", { name: "Phone: Ready" })).toBeVisible({ timeout: 40_000 });
 });
+
+test("a user handles a call by keyboard, and the focus follows it", async ({ office }) => {
+  const [ann, ben] = await Promise.all([office.phoneOf("101", { page: "history" }), office.phoneOf("102")]);
+  const { page, panel } = ann;
+  const link = page.getByRole("link", { name: "Call handling" });
+  await link.focus();
+  await ben.dial("101");
+  await expect(panel).toBeFocused();
+  await page.keyboard.press("Alt+a");
+  await ann.shows("Connected");
+  await page.keyboard.press("Alt+m");
+  await expect(panel.getByRole("button", { name: "Unmute" })).toBeVisible();
+  await page.keyboard.press("Alt+h");
+  await expect(panel.getByRole("button", { name: "Resume" })).toBeVisible();
+  await page.keyboard.press("Alt+x");
+  await ben.shows("Ready");
+  await expect(link).toBeFocused();
+
+  await page.getByRole("searchbox").focus();
+  await ben.dial("101");
+  await ann.shows("Incoming call");
+  await expect(page.getByRole("searchbox")).toBeFocused();
+  await ann.answer();
+  await expect(panel).toBeFocused();
+});

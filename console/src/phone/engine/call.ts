@@ -132,6 +132,11 @@ export class Call {
 
   attach(session: RTCSession): void {
     this.session = session;
+    // JsSIP terminates the session when a hold fails, and throws if a hang-up was the cause.
+    const terminate = session.terminate.bind(session);
+    session.terminate = (options) => {
+      if (!session.isEnded()) terminate(options);
+    };
     if (session.connection) this.listenTo(session.connection);
     session.on("peerconnection", ({ peerconnection }) => this.listenTo(peerconnection));
     awaitFirstCandidate(session, () => {
