@@ -114,7 +114,8 @@ test("a supervisor watches a queue, and monitors, whispers and barges", async ({
   const { page } = ann;
   const agent = page.getByRole("row", { name: "Ben" });
   await ben.page.getByRole("button", { name: "Pause" }).click();
-  await expect(agent).toContainText("Paused");
+  await ben.page.getByRole("menuitem", { name: "Lunch" }).click();
+  await expect(agent).toContainText(/Paused.*Lunch/);
   await cy.dial("600");
   await expect(page.getByRole("group", { name: "Waiting callers" })).toContainText("Cy");
   await agent.getByRole("button", { name: "Unpause" }).click();

@@ -1,4 +1,4 @@
-import { Button, Group, Text } from "@mantine/core";
+import { Button, Group, Menu, Text } from "@mantine/core";
 import { Headphones } from "lucide-react";
 import type { ReactElement } from "react";
 import { type Schemas, api, useSession } from "../../api";
@@ -52,14 +52,36 @@ function State({ agent: { state, reason, since } }: { agent: Agent }): ReactElem
   );
 }
 
+const PAUSE_REASONS = ["break", "lunch", "meeting", "training"];
+
+function PauseMenu({ onPause }: { onPause: (reason?: string) => void }): ReactElement {
+  return (
+    <Menu position="bottom-end">
+      <Menu.Target>
+        <Button size="xs" variant="default">
+          {t("Pause")}
+        </Button>
+      </Menu.Target>
+      <Menu.Dropdown>
+        {PAUSE_REASONS.map((reason) => (
+          <Menu.Item key={reason} onClick={() => onPause(reason)}>
+            {humanize(reason)}
+          </Menu.Item>
+        ))}
+        <Menu.Item onClick={() => onPause()}>{t("Without a reason")}</Menu.Item>
+      </Menu.Dropdown>
+    </Menu>
+  );
+}
+
 function Actions({ tenant, agent: { extension, state } }: { tenant: string; agent: Agent }): ReactElement {
   const phone = useTenantPhone(tenant);
   const { role } = useSession();
-  const set = useAction((state: Schemas["Wanted"]) =>
-    api.put("/v1/tenants/{tenant}/agents/{extension}", { path: { tenant, extension }, body: { state } }),
+  const set = useAction((body: { state: Schemas["Wanted"]; reason?: string }) =>
+    api.put("/v1/tenants/{tenant}/agents/{extension}", { path: { tenant, extension }, body }),
   );
   const button = (label: string, next: Schemas["Wanted"]): ReactElement => (
-    <Button size="xs" variant="default" onClick={() => set.run(next)}>
+    <Button size="xs" variant="default" onClick={() => set.run({ state: next })}>
       {label}
     </Button>
   );
@@ -79,7 +101,10 @@ function Actions({ tenant, agent: { extension, state } }: { tenant: string; agen
         </Button>
       )}
       {state === "away" && button(t("Log in"), "idle")}
-      {state !== "away" && (state === "paused" ? button(t("Unpause"), "idle") : button(t("Pause"), "paused"))}
+      {state === "paused" && button(t("Unpause"), "idle")}
+      {state !== "away" && state !== "paused" && (
+        <PauseMenu onPause={(reason) => set.run({ state: "paused", reason })} />
+      )}
       {state !== "away" && button(t("Log out"), "away")}
     </Group>
   );
