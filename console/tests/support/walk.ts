@@ -1,7 +1,7 @@
 // Opens every page in the menu, its tabs, and the first detail page of each list.
 
 import { type Page, expect } from "@playwright/test";
-import { settled } from "./inspect.ts";
+import { settled, textFaults } from "./inspect.ts";
 
 /** Returns the faults of the open page. */
 type Inspect = (page: Page) => Promise<string[]>;
@@ -45,4 +45,20 @@ export async function walk(page: Page, inspect: Inspect, further = ["/account"])
     faults.push(...(await inspectTabs(page, inspect)));
   }
   return faults;
+}
+
+const WRITE = /^\s*(Add|Assign|Buy|Cancel|Change|Create|Delete|Edit|Import|Invite|Log in|Restore|Save|Top up|Undo)\b/;
+
+/** The errors and refused requests of all pages in the menu, and the buttons that a read-only role must not have. */
+export function menuFaults(page: Page, isReadOnly: boolean): Promise<string[]> {
+  const refused: string[] = [];
+  page.on("response", (response) => response.status() === 403 && refused.push(`403 for ${response.url()}`));
+  const inspect = async () => {
+    await settled(page);
+    const buttons = await page.locator("main .mantine-Button-root:not(:disabled)").allTextContents();
+    const writes = buttons.filter((label) => isReadOnly && WRITE.test(label));
+    const faults = [...(await page.evaluate(textFaults)), ...refused.splice(0), ...writes];
+    return faults.map((fault) => `${page.url()}: ${fault}`);
+  };
+  return walk(page, inspect, []);
 }

@@ -1,39 +1,11 @@
-import type { Page } from "@playwright/test";
 import { choose, expect, makeUser, test, unique } from "../fixtures.ts";
-import { settled, textFaults } from "../support/inspect.ts";
 import { makeSampleTenant } from "../support/sampleTenant.ts";
-import { walk } from "../support/walk.ts";
-
-const WRITE = /^\s*(Add|Assign|Buy|Cancel|Change|Create|Delete|Edit|Import|Invite|Log in|Restore|Save|Top up|Undo)\b/;
+import { menuFaults } from "../support/walk.ts";
 
 let sample: Awaited<ReturnType<typeof makeSampleTenant>>;
 test.beforeAll(async () => {
   sample = await makeSampleTenant();
 });
-
-/** The errors and refused requests of all pages in the menu, and the buttons that a read-only role must not have. */
-function menuFaults(page: Page, isReadOnly: boolean): Promise<string[]> {
-  const refused: string[] = [];
-  page.on("response", (response) => response.status() === 403 && refused.push(`403 for ${response.url()}`));
-  const inspect = async () => {
-    await settled(page);
-    const buttons = await page.locator("main .mantine-Button-root:not(:disabled)").allTextContents();
-    const writes = buttons.filter((label) => isReadOnly && WRITE.test(label));
-    const faults = [...(await page.evaluate(textFaults)), ...refused.splice(0), ...writes];
-    return faults.map((fault) => `${page.url()}: ${fault}`);
-  };
-  return walk(page, inspect, []);
-}
-
-for (const role of ["support", "billing", "viewer"] as const) {
-  test(`${role} opens each page of the menu without a refusal`, async ({ page, logIn }) => {
-    test.slow();
-    for (const login of [{}, { path: `/t/${sample.tenant}` }, { tenant: sample.reseller }]) {
-      await logIn(role, login);
-      expect.soft(await menuFaults(page, role === "viewer")).toEqual([]);
-    }
-  });
-}
 
 test("an operator invites a reseller's support, and creates a viewer's token", async ({ page, api, logIn }) => {
   const [email, dialog] = [`${unique("sam")}@example.com`, page.getByRole("dialog")];

@@ -77,6 +77,7 @@ specs! {
     shop: "shop" in start,
     sms: "sms" in start,
     speech: "speech" in start,
+    staff_pages: "staff-pages" in start,
     staff_roles: "staff-roles" in start,
     stir: "stir" in start,
     streams: "streams" in start,
