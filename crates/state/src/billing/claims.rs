@@ -153,6 +153,16 @@ impl Claims {
         }
     }
 
+    /// Gives a seller that has received the tenant's money a place among its creditors. One from before the books were
+    /// started has none.
+    pub(super) fn admit_payee(&mut self, now: ClusterTime, payee: TenantId) {
+        let reseller = Some(payee).filter(|id| *id != TenantId::PROVIDER);
+        if let Some(present) = self.present_creditor().filter(|_| !self.has_seller(reseller)).cloned() {
+            self.follow(now, Creditor { reseller, ..present.clone() });
+            self.follow(now, present);
+        }
+    }
+
     /// Adds to a creditor's share, and returns the shares of the others.
     pub(super) fn add(&mut self, creditor: &Creditor, amount: Money) -> Vec<CreditorBalance> {
         match self.balances.iter_mut().find(|one| one.creditor == *creditor) {

@@ -234,6 +234,11 @@ impl Billing {
         Receipt { invoice, value_date, date, payee }: Receipt<'_>,
     ) -> Option<Creditor> {
         self.start_books(common, tenant);
+        if let Some(payee) = payee.filter(|_| !legacy::ignores_payees(common))
+            && let Some(account) = self.accounts.get_mut(&tenant)
+        {
+            account.books.claims.admit_payee(common.time, payee);
+        }
         let creditor =
             self.claims_on(tenant).filter(|_| !legacy::ignores_payees(common)).and_then(|claims| {
                 let settled = self.facts_of_credit(common, tenant, invoice).creditor;
