@@ -6,38 +6,38 @@
 use axum::http::Method;
 use tandem_state::config::UserRole;
 
-const READ_BY_ALL: &str = "accounts alerts blocks cdrs offers orders plans port-orders products reports/traffic search tenants \
-    T/account T/addons T/blocks T/brand T/catalog T/cdrs T/extensions T/interactions T/invoices \
-    T/invoices/*/calls T/invoices/*/pdf invoices T/numbers T/orders T/ledger T/reports/outcomes \
-    T/reports/traffic T/shares T/standing T/subscriptions";
+const READ_BY_ALL: &str = "accounts alerts blocks cdrs offers orders plans port-orders products \
+    reports/traffic search tenants T/account T/addons T/blocks T/brand T/catalog T/cdrs T/extensions \
+    T/interactions T/invoices T/invoices/*/calls T/invoices/*/pdf invoices T/numbers T/orders T/ledger \
+    T/reports/outcomes T/reports/traffic T/shares T/standing T/subscriptions T/port-orders";
 
-const READ_BY_SUPPORT: &str = "alerts/history bans calls changes cluster denied-phones events inventory line-tests phone-models \
-    public-holidays registered-phones registrations registrations/refused reports/quality shipments \
-    trunks T/agents T/agents/figures T/appointments T/blocklist T/busy T/calls T/calls/*/quality-reports \
-    T/changes T/contacts T/devices T/emergency T/events T/explain T/feature-codes T/flows T/greetings/* \
-    T/holiday-lists T/key-profiles T/locations T/mailboxes T/night-modes T/parking T/port-orders \
+const READ_BY_SUPPORT: &str = "alerts/history bans calls changes cluster denied-phones events inventory \
+    line-tests phone-models public-holidays registered-phones registrations registrations/refused \
+    reports/quality shipments trunks T/agents T/agents/figures T/appointments T/blocklist T/busy T/calls \
+    T/calls/*/quality-reports T/changes T/contacts T/devices T/emergency T/events T/explain T/feature-codes \
+    T/flows T/greetings/* T/holiday-lists T/key-profiles T/locations T/mailboxes T/night-modes T/parking \
     T/queues T/queues/*/figures T/reach/* T/registrations T/registrations/refused T/reports/missed-calls \
-    T/reports/quality T/ring-group-members T/ring-groups T/rooms T/trash T/users T/users/*/view \
-    T/warnings";
+    T/reports/quality T/ring-group-members T/ring-groups T/rooms T/trash T/users T/users/*/view T/warnings";
 
 /// Lists whose items are audio.
 const LISTED_BY_SUPPORT: &str = "prompt-sets T/objects";
 
-const READ_BY_BILLING: &str = "bank-transfers closed-periods dunning-policies exchange-rates issuers journal payments rate-decks \
-    rate-decks/*/rates rate-decks/*/versions reports/balances reports/inventory reports/receivables \
-    reports/sales reports/tax T/billing-details T/invoice-preview T/invoice-preview/pdf T/invoices/*/ubl \
-    T/payment-settings T/payments T/prices";
+const READ_BY_BILLING: &str = "bank-transfers closed-periods dunning-policies exchange-rates issuers \
+    journal payments rate-decks rate-decks/*/rates rate-decks/*/versions reports/balances reports/inventory \
+    reports/receivables reports/sales reports/tax T/billing-details T/invoice-preview T/invoice-preview/pdf \
+    T/invoices/*/ubl T/payment-settings T/payments T/prices";
 
 /// [`super::check_change`] limits the fields.
-const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blocklist T/changes/*/undo T/extensions/* T/holiday-lists/* \
-    T/night-modes/*/state T/numbers/* T/queues/* T/reach/* T/ring-groups/* T/ring-groups/*/members/*";
+const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blocklist T/changes/*/undo \
+    T/extensions/* T/holiday-lists/* T/night-modes/*/state T/numbers/* T/queues/* T/reach/* T/ring-groups/* \
+    T/ring-groups/*/members/*";
 
 const DELETED_BY_SUPPORT: &str = "bans/* line-tests/*";
 
-const WRITTEN_BY_BILLING: &str = "bank-statements bank-transfers/*/assign bank-transfers/*/ignore closed-periods exchange-rates/* \
-    invoices/*/acknowledge-fault plans/* rate-decks/* rate-decks/*/versions T/bank-transfers \
-    T/billing-details T/charges T/invoices/*/credit-note-preview T/invoices/*/credit-notes T/ledger \
-    T/payments/*/refunds T/prices/* T/quote T/rerate T/standing/postpone-dunning T/write-offs";
+const WRITTEN_BY_BILLING: &str = "bank-statements bank-transfers/*/assign bank-transfers/*/ignore \
+    closed-periods exchange-rates/* invoices/*/acknowledge-fault plans/* rate-decks/* rate-decks/*/versions \
+    T/bank-transfers T/billing-details T/charges T/invoices/*/credit-note-preview T/invoices/*/credit-notes \
+    T/ledger T/payments/*/refunds T/prices/* T/quote T/rerate T/standing/postpone-dunning T/write-offs";
 
 /// The limited roles that may use a route.
 #[derive(Debug, Clone, Copy)]
