@@ -101,6 +101,8 @@ pub struct Timing {
     pub history_first_max: u64,
     /// The scrub waits this long after a start, while the node catches up and phones register.
     pub scrub_delay: Duration,
+    /// The scrub's longest rest. A step can take long because it has waited for a repair or a peer.
+    pub scrub_rest_max: Duration,
 }
 
 impl Default for Timing {
@@ -126,6 +128,7 @@ impl Default for Timing {
             segment_bytes: 32 * 1024 * 1024,
             history_first_max: 20_000,
             scrub_delay: Duration::from_secs(60),
+            scrub_rest_max: Duration::from_secs(30),
         }
     }
 }
@@ -172,6 +175,7 @@ impl Timing {
             snapshot_part_bytes: 16 * 1024,
             segment_bytes: 64 * 1024,
             scrub_delay: Duration::from_secs(3600),
+            scrub_rest_max: Duration::from_millis(100),
             ..Timing::default()
         }
     }

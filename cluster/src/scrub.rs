@@ -25,8 +25,6 @@ const IDLE_FACTOR: u32 = 19;
 /// The same for a pass that has run for [`LATE_S`], so that it still ends within its week.
 const LATE_IDLE_FACTOR: u32 = 3;
 const LATE_S: u64 = 4 * DAY_S;
-/// A step can take long because it has waited for a repair or a peer.
-const REST_MAX: Duration = Duration::from_secs(30);
 /// A restart repeats at most this much of a pass.
 const SAVE_INTERVAL: Duration = Duration::from_secs(60);
 /// How often an idle scrub reads its file. An operator deletes that to start a pass.
@@ -84,7 +82,7 @@ impl Progress {
 
     fn rest(&self, took: Duration, now_s: u64) -> Duration {
         let is_late = now_s.saturating_sub(self.began_s) > LATE_S;
-        REST_MAX.min(took * if is_late { LATE_IDLE_FACTOR } else { IDLE_FACTOR })
+        took * if is_late { LATE_IDLE_FACTOR } else { IDLE_FACTOR }
     }
 
     fn publish(&self) {
@@ -130,8 +128,7 @@ impl Pass {
         let after = self.progress.bundle.map(|(tenant, number)| (TenantId(tenant), number));
         let left = bundles.range((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
         for key in Vec::from_iter(left.filter(|(_, bundle)| bundle.store.is_none()).map(|(key, _)| *key)) {
-            let progress = self.progress.clone();
-            let read = self.node.scrub_bundle(key, move |took| progress.rest(took, wall_s())).await;
+            let read = self.node.scrub_bundle(key, self.pace()).await;
             let read = read
                 .inspect_err(|error| tracing::warn!(%error, "the scrub skips a bundle that it cannot read"));
             self.progress.bundle = Some((key.0.0, key.1));
@@ -156,14 +153,11 @@ impl Pass {
         let files = self.node.files_to_scrub().await.map_err(|error| error.to_string())?;
         let after = self.progress.file.map_or(Bound::Unbounded, Bound::Excluded);
         for hash in files.range((after, Bound::Unbounded)).copied() {
-            let (began, progress) = (Instant::now(), self.progress.clone());
-            let bytes =
-                self.node.scrub_file(hash, move |took| progress.rest(took, wall_s())).await.unwrap_or_else(
-                    |error| {
-                        tracing::warn!(%hash, %error, "the scrub skips a file that it cannot read");
-                        0
-                    },
-                );
+            let began = Instant::now();
+            let bytes = self.node.scrub_file(hash, self.pace()).await.unwrap_or_else(|error| {
+                tracing::warn!(%hash, %error, "the scrub skips a file that it cannot read");
+                0
+            });
             self.progress.file = Some(hash);
             // A file that was read has had its rest.
             self.finish_step(bytes, if bytes == 0 { began } else { Instant::now() }).await;
@@ -171,9 +165,15 @@ impl Pass {
         Ok(())
     }
 
+    /// Maps the time that a step took to the rest after it.
+    fn pace(&self) -> impl Fn(Duration) -> Duration + Clone + use<> {
+        let (progress, most) = (self.progress.clone(), self.node.timing.scrub_rest_max);
+        move |took| progress.rest(took, wall_s()).min(most)
+    }
+
     async fn finish_step(&mut self, bytes: u64, began: Instant) {
         metrics::counter!("tandem_scrub_bytes_total").increment(bytes);
-        tokio::time::sleep(self.progress.rest(began.elapsed(), wall_s())).await;
+        tokio::time::sleep(self.pace()(began.elapsed())).await;
         if self.saved.elapsed() >= SAVE_INTERVAL {
             self.save().await;
         }
