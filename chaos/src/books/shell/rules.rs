@@ -73,6 +73,8 @@ impl Shell {
                         .as_ref()
                         .and_then(|charge| self.state.invoice_with(one.tenant, charge));
                     let returned = match (one.entry.kind, note) {
+                        // It forgives only the debt that the invoice has carried.
+                        (EntryKind::WriteOff, _) if invoice.total <= Money(0) => continue,
                         (EntryKind::WriteOff, _) if booking.invoice == invoice.number => {
                             let forgiven = self.state.billing.written_off().get(&invoice.number);
                             let forgiven = one.entry.amount.min(forgiven.copied().unwrap_or_default());

@@ -60,8 +60,7 @@ impl<'a> RefundRoom<'a> {
         amount: Money,
     ) -> Money {
         let (common, billing) = (self.common, self.billing);
-        let invoice =
-            common.invoice_with(payer, charge).filter(|one| billing.cancelled(common, one) > Money(0));
+        let invoice = common.invoice_with(payer, charge).filter(|one| billing.limits_refunds(common, one));
         let Some(invoice) = invoice.filter(|_| amount > Money(0)) else { return amount };
         let books = billing.accounts.get(&payer).map(|account| &account.books);
         let treatment = books.and_then(|books| books.treatment_of_refund(common, payer, charge));
@@ -111,6 +110,12 @@ impl Billing {
         own.copied().unwrap_or_default()
     }
 
+    /// Whether a credit note or write-off has returned some of an invoice's charges. The write-off of an invoice
+    /// without a positive total has forgiven only the debt that it carried.
+    fn limits_refunds(&self, common: &Common, invoice: &Invoice) -> bool {
+        invoice.total.rounded(&invoice.currency) > Money(0) && self.cancelled(common, invoice) > Money(0)
+    }
+
     /// The amount by which credit notes and refunds together have returned more than an invoice has charged. Each
     /// refund can be rounded, so a few cents do not count.
     pub(super) fn overcorrection(&self, common: &Common, invoice: &Invoice) -> Option<Money> {
@@ -122,10 +127,10 @@ impl Billing {
     /// The part of a fee on this invoice that is not returned yet. A write-off, or a credit note that names no line,
     /// has returned the same share of all that was left. No more than the rest of the invoice is refunded.
     pub(crate) fn refundable(&self, common: &Common, invoice: &Invoice, (text, fee): (&str, Money)) -> Money {
-        let (total, cancelled) = (invoice.total.rounded(&invoice.currency), self.cancelled(common, invoice));
-        if total <= Money(0) || cancelled <= Money(0) {
+        if !self.limits_refunds(common, invoice) {
             return fee;
         }
+        let (total, cancelled) = (invoice.total.rounded(&invoice.currency), self.cancelled(common, invoice));
         // The fee's part was `part` when `whole` was left of the invoice.
         let (subject, mut part, mut whole, mut rest) =
             (ReversedSubject::Fee(text.to_owned()), fee, total, total);
