@@ -62,8 +62,7 @@ pub struct TaxTotals {
 /// Converts one row of a document's taxes. The rows add up to the stated tax if `earlier` is the sum of those before.
 fn in_issuer_currency(invoice: &Invoice, net: Money, (earlier, tax): (Money, Money)) -> (Money, Money) {
     let Some(stated) = &invoice.issuer_tax else { return (Money(0), Money(0)) };
-    let signed = |amount: Money| if invoice.tax() < Money(0) { amount.negated() } else { amount };
-    let up_to = |part: Money| stated.tax.share(signed(part), signed(invoice.tax())).rounded(&stated.currency);
+    let up_to = |part: Money| stated.tax.share(part, invoice.tax()).rounded(&stated.currency);
     (
         net.share(stated.rate, Money(1_000_000)).rounded(&stated.currency),
         up_to(earlier.plus(tax)).minus(up_to(earlier)),

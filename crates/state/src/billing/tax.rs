@@ -261,10 +261,11 @@ fn is_foreign(class: NumberClass) -> bool {
 }
 
 impl Money {
-    /// The fraction `part / whole` of this amount, truncated towards zero. `whole` is positive.
+    /// The fraction `part / whole` of this amount, truncated towards zero. A `whole` of zero needs a `part` of zero.
     #[must_use]
     pub fn share(self, part: Money, whole: Money) -> Money {
-        let share = i128::from(self.0) * i128::from(part.0) / i128::from(whole.0.max(1));
+        let product = i128::from(self.0) * i128::from(part.0);
+        let share = product.checked_div(i128::from(whole.0)).unwrap_or(product);
         Money(i64::try_from(share).unwrap_or(self.0))
     }
 }
