@@ -119,10 +119,13 @@ def invoices(api: Api) -> None:
     assert api.call("get_tenants_tenant_invoices_number_calls", TENANT, number)
     details = api.example("BillingDetailsView", postal_address=ADDRESS)
     api.call("put_tenants_tenant_billing_details", TENANT, body=details)
-    body = api.example("CreditNoteBody", amount="1.00")
+    body = api.example("CreditNoteBody", "lines", amount="1.00")
+    api.call("post_tenants_tenant_invoices_number_credit_note_preview", TENANT, number, body=body)
     api.call("post_tenants_tenant_invoices_number_credit_notes", TENANT, number, body=body)
     api.call("post_invoices_number_acknowledge_fault", number)
     assert b"<Invoice" in api.call("get_tenants_tenant_invoices_number_ubl", TENANT, number).payload.read()
+    api.call("post_tenants_tenant_quote", TENANT, body=api.example("QuoteBody", "items port"))
+    api.call("post_closed_periods", body={"until": "2020-01-01"})
 
 
 def sign_up(api: Api) -> str:

@@ -89,7 +89,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("tenants_tenant_chat_groups_key", (tenant, "sales"), example("ChatGroup", "name")),
         ("tenants_tenant_stream_tokens_key", (tenant, "bot"), example("StreamToken", "name")),
         ("tenants_tenant_night_modes_key", (tenant, "main"), example("NightMode", "name extensions until")),
-        ("tenants_tenant_holiday_lists_key", (tenant, "england"), example("HolidayList", "name")),
+        ("tenants_tenant_holiday_lists_key", (tenant, "england"), example("HolidayList", "name include")),
         ("tenants_tenant_flows_key", (tenant, "front-desk"), flow),
         ("tenants_tenant_numbers_key", (tenant, "+441134960100"), did),
         ("tenants_tenant_locations_key", (tenant, "leeds"), location),
