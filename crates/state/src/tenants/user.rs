@@ -109,6 +109,7 @@ pub struct User {
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema,
 )]
 #[serde(rename_all = "snake_case")]
+#[schema(examples("user"))]
 pub enum UserRole {
     // These come first, so that a comparison with another role grants them nothing.
     /// Reads what `support` and `billing` read.
