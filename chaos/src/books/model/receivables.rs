@@ -79,8 +79,11 @@ impl Account {
 
     /// An invoice rounds the sum of all that is unpaid up to a cent, and the oldest invoice gets that back later.
     fn note_carried_rounding(&mut self) {
-        let carried: i64 = self.listed.iter().map(|one| (one.open - one.total.max(0)).max(0)).sum();
-        let rounding = (carried - self.uninvoiced).min(CENT - 1);
+        let beyond_total = |one: &Listed| (one.open + one.written_off - one.total.max(0)).max(0);
+        let carried: i64 = self.listed.iter().map(beyond_total).sum();
+        // No invoice carries a debt that was forgiven before it.
+        let forgiven = self.waived - self.listed.iter().map(|one| one.written_off).sum::<i64>();
+        let rounding = (carried - (self.uninvoiced - forgiven).max(0)).min(CENT - 1);
         self.carried_rounding = self.carried_rounding.max(rounding);
     }
 
