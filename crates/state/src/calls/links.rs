@@ -76,6 +76,13 @@ impl Calls {
         Conversation { calls, is_whole }
     }
 
+    /// Whether a forward of this extension has led to a party of a linked call.
+    pub(crate) fn is_forwarded_behind_link(&self, call: &Call, extension: &str) -> bool {
+        let others = self.conversation(call).calls.into_iter().filter(|other| other.id != call.id);
+        let mut legs = others.flat_map(|other| other.bridge.keys()).filter_map(|leg| self.legs.get(leg));
+        legs.any(|leg| leg.forwarders().iter().any(|forwarder| forwarder == extension))
+    }
+
     /// The call at the other end of a link. The link's Call-ID begins with the ID of the leg that sent the INVITE.
     fn call_behind(&self, link: &LegRecord) -> Option<&Call> {
         match link.direction {

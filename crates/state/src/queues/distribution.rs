@@ -304,7 +304,9 @@ impl Queues {
                 };
                 let mut legs = call.legs.iter().filter_map(|leg| calls.legs().get(leg));
                 let is_present = |leg: &LegRecord| call.bridge.contains_key(&leg.id) || !rings(leg);
-                if legs.any(|leg| leg.stands_for(&by) && is_present(leg)) {
+                let is_behind_link =
+                    || !legacy::overlooks_linked_agents(common) && calls.is_forwarded_behind_link(call, &by);
+                if legs.any(|leg| leg.stands_for(&by) && is_present(leg)) || is_behind_link() {
                     call.queued = Some(queued);
                 } else {
                     self.start_wrap_up(common, step, call, &queued, by, answered);
