@@ -13,6 +13,7 @@ mod merged;
 pub(crate) mod nat;
 mod owner;
 pub mod quirks;
+mod rejections;
 pub(crate) mod relay;
 mod requests;
 mod stand_in;
@@ -198,6 +199,7 @@ pub struct Endpoint {
     unsent_byes: Vec<(Flow, Message)>,
     /// BYEs that arrived on connections and were forwarded to another node.
     forwarded_byes: Vec<owner::ForwardedBye>,
+    rejections: rejections::RelayedRejections,
     relay: relay::Relay,
     offers: stand_in::Offers,
     /// The value of the `Server` header.
@@ -236,6 +238,7 @@ impl Endpoint {
             fenced_byes: Vec::new(),
             unsent_byes: Vec::new(),
             forwarded_byes: Vec::new(),
+            rejections: rejections::RelayedRejections::default(),
             relay: relay::Relay::default(),
             offers: stand_in::Offers::default(),
             product,
@@ -304,15 +307,22 @@ impl Endpoint {
         let byes_ms =
             (!self.fenced_byes.is_empty() || !self.unsent_byes.is_empty()).then_some(now_ms + LEASE_POLL_MS);
         let forwarded_ms = self.forwarded_byes.iter().map(|passed| passed.retry_ms).min();
-        [self.table.poll_timeout(), byes_ms, forwarded_ms, self.relay.poll_timeout()]
-            .into_iter()
-            .flatten()
-            .min()
+        [
+            self.table.poll_timeout(),
+            byes_ms,
+            forwarded_ms,
+            self.rejections.poll_timeout(),
+            self.relay.poll_timeout(),
+        ]
+        .into_iter()
+        .flatten()
+        .min()
     }
 
     pub fn handle_timeout(&mut self, ctx: &NodeContext<'_>) {
         self.follow_lease(ctx);
         self.retransmit_forwarded_byes(ctx);
+        self.rejections.handle_timeout(ctx, &mut self.outputs);
         self.connect_unanswered_emergency_calls(ctx.now.steady_ms);
         self.table.handle_timeout(ctx.now.steady_ms);
         self.drain_table(ctx);
@@ -405,7 +415,10 @@ impl Endpoint {
     fn on_table_output(&mut self, ctx: &NodeContext<'_>, output: transaction::Output<FlowPeer>) {
         use transaction::Output as TransactionOutput;
         match output {
-            TransactionOutput::Send { peer, bytes } => self.emit(Output::Send { flow: peer.0, bytes }),
+            TransactionOutput::Send { peer, bytes } => {
+                self.rejections.on_sent(ctx, &peer.0, &bytes);
+                self.emit(Output::Send { flow: peer.0, bytes })
+            }
             TransactionOutput::Request { key, message, peer } => {
                 self.on_new_request(ctx, key, message, peer.0)
             }

@@ -66,10 +66,30 @@ pub fn path_of_binding(view: &State, phone: &Phone<'_>, binding: &Binding) -> Si
 /// Another connection for a request whose own has closed. Returns `None` for a request outside a dialog, whose sender
 /// has other targets to try.
 pub fn other_flow(ctx: &NodeContext<'_>, closed: &Flow, request: &Message) -> Option<Flow> {
-    other_flow_or(ctx, closed, request, |tenant, phone| {
-        trunks::reconnect(ctx, |trunk| trunks::has_peer(ctx, trunk, closed), closed, listener(phone))
-            .or_else(|| connect_to_phone(ctx, tenant, phone))
-    })
+    other_flow_or(ctx, closed, request, |tenant, phone| connect_again(ctx, tenant, phone))
+}
+
+/// The connection that has replaced `former`, for a response (RFC 3261 section 18.2.2). Returns `None` while the peer
+/// is registered over `former`, or has no other.
+pub(crate) fn flow_for_response(ctx: &NodeContext<'_>, former: &Flow, response: &Message) -> Option<Flow> {
+    let from = response.from().parse_uri().ok()?;
+    let (tenant, number) = addressed_extension(ctx.view, &from, former.remote.ip()).unzip();
+    let (number, via, is_lost) = (number.unwrap_or_default(), response.via_top(), !is_up(ctx.view, former));
+    let mut bound = tenant.into_iter().flat_map(|tenant| ctx.view.registrations.bindings_of(tenant, &number));
+    if !is_lost && bound.any(|binding| binding.spec.flow == *former) {
+        return None;
+    }
+    let contact = format!("sip:{}{}", via.host, via.port.map(|port| format!(":{port}")).unwrap_or_default());
+    let phone = Phone { number: &number, contact: &contact, route: None, flow: former, trunk: "" };
+    let connect = || is_lost.then(|| connect_again(ctx, tenant, &phone)).flatten();
+    other_paths(ctx, tenant, &phone, connect)
+        .map(|path| path.flow)
+        .find(|flow| flow.transport == former.transport)
+}
+
+fn connect_again(ctx: &NodeContext<'_>, tenant: Option<TenantId>, phone: &Phone<'_>) -> Option<Flow> {
+    trunks::reconnect(ctx, |trunk| trunks::has_peer(ctx, trunk, phone.flow), phone.flow, listener(phone))
+        .or_else(|| connect_to_phone(ctx, tenant, phone))
 }
 
 fn other_flow_or(
