@@ -92,6 +92,7 @@ pub struct Simulation {
     /// The answer of `explain` for the call of the present step.
     prediction: Option<explain::Prediction>,
     asks_explain: bool,
+    loses_proposals: bool,
     witness: Witness,
     /// Each SIP message, commit and media plan, if it is kept.
     trace: Option<Vec<String>>,
@@ -122,6 +123,7 @@ impl Simulation {
             errors: Vec::new(),
             prediction: None,
             asks_explain: true,
+            loses_proposals: false,
             witness: Witness::default(),
             trace: None,
         };
@@ -138,6 +140,11 @@ impl Simulation {
     /// Keeps a trace from here on.
     pub fn with_trace(self) -> Simulation {
         Simulation { trace: Some(Vec::new()), ..self }
+    }
+
+    /// From here on, a node's uncommitted proposals die with it, as those of a leader do.
+    pub fn losing_proposals(self) -> Simulation {
+        Simulation { loses_proposals: true, ..self }
     }
 
     /// The number and the bytes of the commands so far, without ticks, leases and configuration.
@@ -260,6 +267,8 @@ impl Simulation {
                 self.on_node_event(node, *event);
             }
             Event::Relay(..) | Event::Process(..) => {}
+            Event::Commit(node, incarnation, ..)
+                if self.loses_proposals && self.incarnation(node) != Some(incarnation) => {}
             Event::Commit(node, incarnation, command, requester) => {
                 self.commit(node, incarnation, *command, requester)
             }

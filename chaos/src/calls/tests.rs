@@ -97,13 +97,45 @@ fn the_variants_of_features_work() {
     assert_pass(include_str!("variants.txt"));
 }
 
+#[test]
+fn a_transfer_is_made_whole_or_not_at_all_whether_its_proposal_outlives_its_node_or_not() {
+    let transfers = [
+        "blind-transfer 102 103 KILL; answer 103",
+        "park 102 KILL; retrieve 103",
+        "monitor 104 102; press 104 4 KILL",
+        "blind-transfer 102 131 KILL",
+        "hold 102; dial 102 103; answer 103; attended-transfer 102 KILL",
+        "hold 102; dial 102 p2; answer p2; attended-transfer 102 KILL",
+        "hold 102; dial 102 131; attended-transfer 102 KILL",
+        "hold 102; dial 102 p2; semi-attended-transfer 102 KILL; answer p2",
+        "no-replaces 103; hold 102; dial 102 103; answer 103; attended-transfer 102 KILL",
+    ];
+    let kills = || (1..=3).flat_map(|node| (6..44).step_by(3).map(move |ms| format!("& kill {node} {ms}")));
+    let fails = |steps: String| {
+        let scenario: Scenario =
+            format!("dial p1 +102; answer 102; {steps}").replace("; ", "\n").parse().unwrap();
+        let mut losing = Simulation::new(&scenario.setup, Mutant::None).losing_proposals();
+        let lost = replay(&mut losing, &scenario).err().map(|failure| ("lost", failure));
+        let (how, failure) =
+            lost.or_else(|| Some(("committed", simulate(&scenario, Mutant::None).err()?)))?;
+        Some(format!("{steps} ({how}): {}", failure.violation.detail))
+    };
+    let scenarios = transfers.iter().flat_map(|steps| kills().map(|kill| steps.replace("KILL", &kill)));
+    let failures: Vec<String> = scenarios.filter_map(fails).collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
 fn assert_pass(transcripts: &str) {
-    for transcript in transcripts.split("\n\n") {
+    let fails = |transcript: &str| {
         let scenario: Scenario = transcript.parse().unwrap();
-        let passed =
-            simulate(&scenario, Mutant::None).unwrap_or_else(|failure| panic!("{transcript}\n\n{failure}"));
-        assert!(passed.scenario.steps.starts_with(&scenario.steps), "a step was left out of\n{transcript}");
-    }
+        match simulate(&scenario, Mutant::None) {
+            Ok(passed) if passed.scenario.steps.starts_with(&scenario.steps) => None,
+            Ok(_) => Some(format!("a step was left out of\n{transcript}")),
+            Err(failure) => Some(failure.to_string()),
+        }
+    };
+    let failures: Vec<String> = transcripts.split("\n\n").filter_map(fails).collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 #[test]

@@ -60,6 +60,7 @@ use self::attempts::Attempts;
 use self::channel_release::ChannelRelease;
 use self::diagnosis::Diagnosis;
 use self::failover::checkpoint::CheckpointState;
+use self::failover::commit_gate::CommitGate;
 use self::failover::handover::NodeHandover;
 use self::features::control::Control;
 use self::features::emergency::Emergency;
@@ -188,6 +189,7 @@ pub struct Call {
     checkpoint_state: CheckpointState,
     node_handover: NodeHandover,
     channel_release: ChannelRelease,
+    commit_gate: CommitGate,
     /// An input that waits for more media ends to be opened.
     deferred_input: Option<Box<Input>>,
 }
@@ -250,6 +252,30 @@ impl Call {
             }
             self.follow_up(now);
             self.legs.outputs.extend(later);
+        }
+    }
+
+    /// The last part of each input and timeout.
+    fn conclude(&mut self, now: Now) {
+        self.recorder.update(&mut self.legs, &self.flow, now);
+        self.follow_up(now);
+        self.legs.propose_invites();
+        self.follow_up(now);
+        self.legs.hold_or_send_invites(now);
+        self.attempts.update_paid_time(now);
+        self.channel_release.update(&mut self.legs, now);
+        if self.transfers.is_active() {
+            self.commit_gate.close_for_invites(now, &self.legs.outputs);
+        }
+        let awaits_commit = match self.legs.phase {
+            _ if self.node_handover.is_frozen() => false,
+            Phase::Ending { .. } | Phase::Over => false,
+            Phase::Answering { .. } => true,
+            _ => self.checkpoint_state != CheckpointState::Idle || self.flow.awaits_node(),
+        };
+        let has_released = self.commit_gate.pass(now, &mut self.legs.outputs, awaits_commit);
+        if has_released && self.legs.is_answered() && !self.node_handover.is_frozen() {
+            self.checkpoint(None);
         }
     }
 
@@ -374,13 +400,7 @@ impl Machine for Call {
             self.offers.stream_renewal.advance(&mut self.legs, now);
         }
         self.move_to_conference_node(now);
-        self.recorder.update(&mut self.legs, &self.flow, now);
-        self.follow_up(now);
-        self.legs.propose_invites();
-        self.follow_up(now);
-        self.legs.hold_or_send_invites(now);
-        self.attempts.update_paid_time(now);
-        self.channel_release.update(&mut self.legs, now);
+        self.conclude(now);
     }
 
     fn poll_output(&mut self) -> Option<Output> {
@@ -418,6 +438,7 @@ impl Machine for Call {
             self.recorder.poll_timeout(),
             self.mobility.poll_timeout(),
             self.channel_release.poll_timeout(),
+            self.commit_gate.poll_timeout(),
         ]
         .into_iter()
         .flatten();
@@ -475,13 +496,7 @@ impl Machine for Call {
         self.follow_up(now);
         self.update_handover(now);
         self.update_connected_lines(now);
-        self.recorder.update(&mut self.legs, &self.flow, now);
-        self.follow_up(now);
-        self.legs.propose_invites();
-        self.follow_up(now);
-        self.legs.hold_or_send_invites(now);
-        self.attempts.update_paid_time(now);
-        self.channel_release.update(&mut self.legs, now);
+        self.conclude(now);
     }
 
     fn is_finished(&self) -> bool {

@@ -1,6 +1,7 @@
 //! Failover of one call: checkpoints, handover, takeover, and the re-INVITEs that retarget its phones.
 
 pub(super) mod checkpoint;
+pub(super) mod commit_gate;
 pub(super) mod handover;
 pub(super) mod invites;
 pub(super) mod late_hangup;

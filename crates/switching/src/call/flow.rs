@@ -280,6 +280,11 @@ impl FlowRunner {
         self.resolving > 0
     }
 
+    /// Whether the step waits for targets or a fact, and so may have put off its checkpoint.
+    pub(super) fn awaits_node(&self) -> bool {
+        self.is_resolving() || self.awaits_fact
+    }
+
     pub(super) fn has_media(&self) -> bool {
         self.running.as_ref().is_some_and(|running| running.has_media)
     }

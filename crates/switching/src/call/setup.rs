@@ -284,6 +284,7 @@ impl Call {
             checkpoint_state: Default::default(),
             node_handover: Default::default(),
             channel_release: Default::default(),
+            commit_gate: Default::default(),
             monitoring: None,
             deferred_input: None,
         }

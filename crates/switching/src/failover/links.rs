@@ -64,13 +64,13 @@ pub(super) fn complete_transfer(view: &State, call: &mut Call, now: ClusterTime)
 }
 
 /// The transferor's leg in the consultation call, if the call's step is an attended transfer that has not replaced it.
-/// The two calls have one interaction by then.
-pub(super) fn pending_consultation(view: &State, call: &Call) -> Option<LegId> {
-    let transfer = attended_transfer(call)?;
+/// For a supervisor who takes over, it is the leg of `agent`. The two calls have one interaction by then.
+pub(super) fn pending_consultation(view: &State, call: &Call, agent: Option<&str>) -> Option<LegId> {
+    let replaced = agent.or_else(|| Some(&attended_transfer(call)?.party))?;
     let is_consultation = |other: &&Call| other.interaction == call.interaction && other.id != call.id;
     let is_transferor = |other: &Call, leg: &LegRecord| {
         let is_party = other.bridge.contains_key(&leg.id) || leg.direction == LegDirection::In;
-        is_party && leg.party.number == transfer.party && !is_loopback_flow(&leg.flow)
+        is_party && leg.party.number == replaced && !is_loopback_flow(&leg.flow)
     };
     let mut others = view.calls.active().values().filter(is_consultation);
     others.find_map(|other| legs_of(view, other).find(|leg| is_transferor(other, leg))).map(|leg| leg.id)

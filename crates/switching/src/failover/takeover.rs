@@ -167,14 +167,19 @@ fn supervisors_target(
     record: &state::Call,
     ringing_legs: &[&LegRecord],
 ) -> Option<FlowPosition> {
-    let is_supervisor = matches!(
-        feature_codes::parse(ctx.view, record.tenant, &record.to.number),
-        Some(FeatureCode::Monitor(_))
-    );
-    let is_own_step = record.program.path.last().is_some_and(|step| step.id == record.from.number);
-    let is_joining = is_supervisor && is_own_step && record.program.payer.is_none();
-    let phone = ringing_legs.iter().find(|leg| is_joining && !linked_calls::is_loopback_flow(&leg.flow))?;
+    relieved_agent(ctx, record)?;
+    let phone = ringing_legs.iter().find(|leg| !linked_calls::is_loopback_flow(&leg.flow))?;
     FlowPosition::transfer(&phone.party.number)
+}
+
+/// The agent whose place the call's supervisor is about to take.
+fn relieved_agent<'a>(ctx: &NodeContext<'a>, record: &'a state::Call) -> Option<&'a str> {
+    let FeatureCode::Monitor(agent) = feature_codes::parse(ctx.view, record.tenant, &record.to.number)?
+    else {
+        return None;
+    };
+    let is_own_step = record.program.path.last().is_some_and(|step| step.id == record.from.number);
+    (is_own_step && record.program.payer.is_none()).then_some(agent)
 }
 
 /// The call's position in the current version of its call flow.
@@ -258,7 +263,7 @@ fn resume_answered(
         position: flow_position,
         ringing_legs,
         is_at_limit: is_at_limit(ctx.view, tenant),
-        consultation: links::pending_consultation(ctx.view, &record),
+        consultation: links::pending_consultation(ctx.view, &record, relieved_agent(ctx, &record)),
         last_transferor: links::last_transferor(ctx.view, &record),
         monitoring: monitoring::monitoring_of(ctx.view, record.id),
         spare_ends,

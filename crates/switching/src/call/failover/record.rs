@@ -9,6 +9,7 @@ use tandem_state::{
     NewCall, Program, ProgramStep, RefusedCall, StepKind,
 };
 
+use super::commit_gate::CommitGate;
 use crate::call::attempts::Attempts;
 use crate::call::diagnosis::Diagnosis;
 use crate::call::features::mobile::Mobility;
@@ -26,12 +27,13 @@ pub(in crate::call) struct CallRecord<'a> {
     transfers: &'a Transfers,
     mobility: &'a Mobility,
     diagnosis: &'a Diagnosis,
+    commit_gate: &'a CommitGate,
 }
 
 impl Call {
     pub(in crate::call) fn record(&self) -> CallRecord<'_> {
-        let Call { legs, attempts, flow, transfers, mobility, diagnosis, .. } = self;
-        CallRecord { legs, attempts, flow, transfers, mobility, diagnosis }
+        let Call { legs, attempts, flow, transfers, mobility, diagnosis, commit_gate, .. } = self;
+        CallRecord { legs, attempts, flow, transfers, mobility, diagnosis, commit_gate }
     }
 }
 
@@ -165,7 +167,9 @@ impl CallRecord<'_> {
             // The transferor's leg stays, because a successor has to signal to it too.
             let is_leaving = self.transfers.is_transferor(leg.id) || self.mobility.has_left(leg.id);
             let is_handover_target = leg.control.is_handover_target && leg.is_open_attempt();
-            let waits = (is_leaving && leg.dialog.is_confirmed()) || is_handover_target;
+            let waits = (is_leaving && leg.dialog.is_confirmed())
+                || is_handover_target
+                || self.commit_gate.holds_bye(leg, &self.legs.outputs);
             Some(leg.id) != winner && (winner.is_some() || !leg.is_open_attempt()) && !waits
         };
         let others = self.legs.callees.iter().filter(has_lost).map(|leg| leg.id);

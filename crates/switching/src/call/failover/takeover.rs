@@ -293,7 +293,7 @@ impl Call {
             last_transferor,
         );
         if let Some((leg, position)) = consultation.zip(call.flow.position()) {
-            call.transfers.resume_attended(leg, position);
+            call.transfers.resume_attended(&call.legs, leg, position);
             // The consultation call may have been taken over too, and accepts no link before its re-INVITEs are done.
             call.legs.held_invites.pause_links(now);
         }

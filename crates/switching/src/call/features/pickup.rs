@@ -200,6 +200,7 @@ impl Call {
     /// Replaces one party of a connected call. The called party stays the same, so there is no new attempt.
     fn replace_party(&mut self, now: Now, pickup: Pickup, former: LegId) {
         let Some(id) = self.legs.add_pickup_leg(pickup) else { return };
+        self.commit_gate.close(now);
         if former == self.legs.caller.id && self.legs.caller.dialog.is_invited() {
             self.dialling.replace_ringing_caller(&mut self.legs, &mut self.attempts, &mut self.flow, now, id);
             if self.legs.caller.id == id {

@@ -374,6 +374,7 @@ impl Call {
 
     /// Starts the transfer of the peer of leg `id`.
     fn start_transfer(&mut self, now: Now, id: LegId, position: FlowPosition) {
+        self.commit_gate.close(now);
         self.transfers.note_start(&mut self.legs, now, position.progress.step());
         let domain = self.legs.find_leg(id).map(Leg::domain).unwrap_or_default();
         if let Some(winner) = self.legs.peer_of(id).filter(|_| id == self.legs.caller.id) {
@@ -417,6 +418,7 @@ impl Call {
         if !self.flow.is_running() {
             return self.checkpoint(None);
         }
+        self.commit_gate.close(now);
         self.flow.mark_changed();
         let caller = self.legs.caller.id;
         self.offers.take_off_hold(&mut self.legs, now, caller);

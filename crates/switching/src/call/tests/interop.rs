@@ -93,8 +93,8 @@ fn the_other_party_gets_withheld_digits_only_if_they_are_no_code() {
     }
 }
 
-const REFER: &str = "1000 102a > REFER Refer-To:<sip:103@acme.example>\n1010 102a > 200 of=NOTIFY\n\
-                     1020 found 103=103a\n1025 log shape ok";
+const REFER: &str = "1000 102a > REFER Refer-To:<sip:103@acme.example>\n1020 found 103=103a\n\
+                     1025 log shape ok\n1026 102a > 200 of=NOTIFY";
 
 #[test]
 fn a_transfer_of_a_caller_that_has_only_g729_to_a_party_without_it_fails() {

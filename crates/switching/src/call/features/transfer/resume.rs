@@ -53,10 +53,15 @@ impl Transfers {
     }
 
     /// Makes a resumed transfer an attended one again, which replaces `leg` in the consultation call. If that has ended
-    /// meanwhile, the step's number is dialled.
-    pub(in crate::call) fn resume_attended(&mut self, leg: LegId, position: &FlowPosition) {
+    /// meanwhile, the step's number is dialled. A step without a payer is that of a supervisor who takes over.
+    pub(in crate::call) fn resume_attended(&mut self, legs: &Legs, leg: LegId, position: &FlowPosition) {
+        let mut fallback = Some(position.progress.step().to_owned());
+        if !self.is_active() && position.payer.is_none() {
+            self.begin_replacing(leg, legs.caller.party.to_party());
+            fallback.take_if(|number| *number == legs.caller.party.number);
+        }
         if let Some(transfer) = &mut self.current {
-            (transfer.replaces, transfer.fallback) = (Some(leg), Some(position.progress.step().to_owned()));
+            (transfer.replaces, transfer.fallback) = (Some(leg), fallback);
         }
     }
 }
