@@ -63,7 +63,7 @@ impl FlowPosition {
     }
 
     /// The mailbox that the current step records for.
-    pub(super) fn mailbox_owner(&self) -> Option<&str> {
+    pub(in crate::call) fn mailbox_owner(&self) -> Option<&str> {
         self.mailbox_of("voicemail")
     }
 

@@ -1,7 +1,7 @@
 //! Rebuilds a transfer after a takeover, from the call's step, legs, attempts and timeline.
 
 use tandem_state::calls::DecisionKind;
-use tandem_state::{Cause, LegId, LegRecord, Party};
+use tandem_state::{Attempt, Cause, LegId, LegRecord, Party};
 
 use super::{Transfer, Transfers};
 use crate::call::attempts::Attempts;
@@ -73,7 +73,11 @@ fn unfinished(legs: &Legs, attempts: &Attempts, position: &FlowPosition, by: Par
         legs.timeline.entries().iter().rfind(|entry| entry.decision.kind == DecisionKind::Transfer)?;
     let since = || attempts.all().filter(|one| one.start.since_ms(legs.info.start) >= start.after_ms);
     let rung = position.forwarder().or(position.only_dials().then(|| position.progress.step()))?;
-    if since().any(|one| one.answer.is_some() && one.end.is_none() && !one.is_inbound_charge()) {
+    let is_up = |one: &Attempt| one.answer.is_some() && one.end.is_none() && !one.is_inbound_charge();
+    // A program's transfer out of the extension's mailbox has failed, and the mailbox has the caller again.
+    let is_back = position.mailbox_owner() == Some(&by.number)
+        && attempts.all().any(|one| is_up(one) && one.to.number == by.number);
+    if is_back || since().any(is_up) {
         return None;
     }
     let rings_transferor =
