@@ -179,11 +179,8 @@ async fn find(
 }
 
 fn is_readable(session: &Session, change: &RecordedChange) -> bool {
-    // Limited staff read a tenant's users, and not their colleagues.
-    let is_colleague = change.kind == Kind::User && change.owner == TenantId::PROVIDER;
     session.identity.role >= roles_of(change.kind).0
-        && is_read_by_staff(session, change.kind)
-        && !(is_colleague && session.identity.limited_to.is_some())
+        && is_read_by_staff(session, change.kind, change.owner == TenantId::PROVIDER)
 }
 
 /// `None` if the session may read none of its fields.

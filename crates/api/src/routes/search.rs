@@ -176,11 +176,13 @@ impl Search {
         describe: impl Fn(TenantId, &T) -> (String, String),
     ) -> Ranked {
         let session = &self.session;
-        if session.identity.role < required || !super::resources::is_read_by_staff(session, T::KIND) {
+        if session.identity.role < required {
             return Vec::new();
         }
         let tenants = session.view.index().by_name.values().copied().filter(|id| session.can_see_tenant(*id));
-        let owners = session.is_operator().then_some(TenantId::PROVIDER).into_iter().chain(tenants);
+        let may_read = |of_provider| super::resources::is_read_by_staff(session, T::KIND, of_provider);
+        let provider = (session.is_operator() && may_read(true)).then_some(TenantId::PROVIDER);
+        let owners = provider.into_iter().chain(may_read(false).then_some(tenants).into_iter().flatten());
         let rows = owners.flat_map(|owner| session.view.all_of::<T>(owner).map(move |one| (owner, one)));
         let visible =
             rows.filter(|(_, one)| session.only_extension().is_none_or(|own| one.concerns_extension(own)));

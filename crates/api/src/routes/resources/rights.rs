@@ -91,7 +91,7 @@ served! {
 }
 
 /// Whether a session may read this type as far as a limited role decides it.
-pub(crate) fn is_read_by_staff(session: &Session, kind: Kind) -> bool {
+pub(crate) fn is_read_by_staff(session: &Session, kind: Kind, of_provider: bool) -> bool {
     macro_rules! list_of {
         ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
             fn list_of(kind: Kind) -> &'static str {
@@ -102,6 +102,7 @@ pub(crate) fn is_read_by_staff(session: &Session, kind: Kind) -> bool {
     tandem_state::for_each_resource!(list_of);
     session.identity.limited_to.is_none_or(|role| {
         let list = list_of(kind).replace('_', "-");
-        [format!("T/{list}"), list].iter().any(|path| Grant::of(&Method::GET, path).has(role))
+        let of_tenant = (!of_provider).then(|| format!("T/{list}"));
+        of_tenant.into_iter().chain([list]).any(|path| Grant::of(&Method::GET, &path).has(role))
     })
 }
