@@ -57,7 +57,7 @@ pub use room::{
     AdmissionResult, ConferenceCommand, ConferenceStep, ConferenceUpdate, StepState as ConferenceStepState,
 };
 pub use say::Say;
-pub use schedule::Schedule;
+pub use schedule::{OpeningHours, Schedule};
 pub use set::{ForwardCondition, Setting};
 pub(crate) use stream::simulate as simulate_stream;
 pub use stream::{Stream, StreamFormat, StreamTracks, StreamUpdate};

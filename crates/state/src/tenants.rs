@@ -16,6 +16,7 @@ pub(crate) mod pbx;
 pub(crate) mod phone_transport;
 pub(crate) mod pin;
 pub(crate) mod pin_failures;
+mod reach;
 pub(crate) mod tenant;
 pub(crate) mod token;
 pub(crate) mod user;

@@ -357,7 +357,7 @@ fn intercom(
     call: Approach<'_>,
     to: &str,
 ) -> Result<Route, NoRoute> {
-    let mut route = find_route(state, here, tenant, call, to)?;
+    let mut route = find_route(state, here, tenant, Approach { path: handling::Path::Intercom, ..call }, to)?;
     let talks = linked_calls::bridged_legs(state, tenant, &route.to.number).next().is_some();
     if route.position.is_some() || talks {
         return Err(NoRoute { to: route.to, cause: Cause::Busy });

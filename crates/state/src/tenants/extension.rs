@@ -7,6 +7,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tandem_callflow::reason;
+use tandem_callflow::step::OpeningHours;
 use tandem_encoding::{DecodeError, Reader, Record, Shape, Writer};
 use utoipa::ToSchema;
 
@@ -175,6 +176,28 @@ pub struct Extension {
     #[n(30, since = 4)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub mobile: String,
+    /// Also ring the mobile. `mobile` rings with the extension's phones, and accepts a call with 1. If omitted, the
+    /// setting is kept.
+    #[n(212, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ring_mobile: Option<bool>,
+    /// Mobile hours. Up to 20 periods in the tenant's time zone to which `ring_mobile` is limited. If omitted, they are
+    /// kept; with an empty list, the mobile always rings. Example: `["Mon-Fri 08:00-18:00"]`.
+    #[n(213, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<String>>)]
+    pub mobile_hours: Option<Vec<OpeningHours>>,
+    /// Forward exceptions. Up to 200 numbers whose calls and transfers ring the extension in spite of an `always`
+    /// forward. The entry `internal` exempts all extensions from `forward.always`. If omitted, they are kept; an empty
+    /// list removes them. Example: `["102"]`.
+    #[n(214, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub forward_except: Option<Vec<String>>,
+    /// Forwards for internal callers. Each one that is set takes the place of that in `forward` when an extension
+    /// calls. If omitted, they are kept; an empty object removes them.
+    #[n(215, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub forward_internal: Option<Box<Forward>>,
     /// DTMF fallback. How Tandem sends DTMF if RFC 4733 events are not negotiated: `info`, which is the default, or
     /// `inband` for a phone that accepts SIP INFO but ignores it. If omitted, an existing extension keeps its setting.
     /// Example: `"inband"`.
@@ -270,8 +293,20 @@ impl Resource for Extension {
     const NOUN: &'static str = "extension";
     const KEY: &'static str = "number";
     const SECRETS: &'static [&'static str] = &["password", "password_digest", "pin"];
-    const PRIVATE: &'static [&'static str] =
-        &["forward", "refuses", "speed_dials", "mobile", "voicemail", "calendar", "calendar_error", "logins"];
+    const PRIVATE: &'static [&'static str] = &[
+        "forward",
+        "forward_except",
+        "forward_internal",
+        "ring_mobile",
+        "mobile_hours",
+        "refuses",
+        "speed_dials",
+        "mobile",
+        "voicemail",
+        "calendar",
+        "calendar_error",
+        "logins",
+    ];
     const STATS: &'static [StatField] = &[StatField {
         name: "registrations",
         description: "Registrations. The number of contacts that are currently registered. Example: `2`.",
@@ -360,6 +395,7 @@ impl Resource for Extension {
             ));
         }
         self.call_barring.as_deref().map_or(Ok(()), crate::numbers::barring::check)?;
+        self.check_reach()?;
         self.check_mailbox()?;
         self.calendar.as_deref().map_or(Ok(()), Calendar::check)?;
         self.pbx.as_deref().map_or(Ok(()), Pbx::check)?;
@@ -376,6 +412,7 @@ impl Resource for Extension {
         self.dtmf_fallback =
             DtmfFallback::complete(self.dtmf_fallback, former.and_then(|one| one.dtmf_fallback));
         self.unlisted = self.unlisted.or_else(|| former?.unlisted).filter(|is_unlisted| *is_unlisted);
+        self.complete_reach(former);
         let barring = self.call_barring.take().or_else(|| former?.call_barring.clone());
         self.call_barring = barring.filter(|rules| !rules.is_empty());
         let voicemail = self.voicemail.take().or_else(|| former?.voicemail.clone());

@@ -213,7 +213,7 @@ fn step(ctx: &NodeContext<'_>, record: &state::Call, program: &state::Program) -
     if let Some(number) = FlowPosition::forwarding_extension(program) {
         let call = routing::handling::Approach::direct(&ctx.view.calls.party_in_flow(record).number);
         let own = ctx.view.extension(record.tenant, number);
-        let own = own.map(|own| call.without_forwards_back(ctx.view, record.tenant, own));
+        let own = own.map(|own| call.with_its_forwards(ctx.view, record.tenant, own));
         let flow_position = own.and_then(|own| FlowPosition::forwarding(&own, false));
         let flow_position =
             flow_position.and_then(|flow_position| flow_position.within_plans(ctx.view, record.tenant));

@@ -393,7 +393,8 @@ fn outcome_of_route(
         None => decide(ctx, tenant, caller, number).is_ok(),
     };
     let callee = ctx.view.extension(tenant, &route.to.number);
-    let mut instead = callee.and_then(|own| position.forwards_to(own, is_reachable(&own.number)));
+    let onward = callee.and_then(|own| walk.forwards_to(position, own));
+    let mut instead = onward.as_deref();
     if let Some((pbx, other)) = position.pbx() {
         if is_reachable(pbx) {
             steps.push(("pbx", format!("PBX {pbx} is reachable; if it is not, calls fail over to {other}")));

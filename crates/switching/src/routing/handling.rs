@@ -18,6 +18,8 @@ use crate::call::FlowPosition;
 pub(crate) enum Path {
     /// A new call dials the extension or its DID.
     Direct,
+    /// The same with auto-answer, which no mobile can do.
+    Intercom,
     /// A call in progress rings it: for a call flow, a queue, a transfer, a forward or a phone's 302.
     Step(Forwarding),
     /// The extension moves its own call, so none of its settings applies.
@@ -50,6 +52,8 @@ pub(super) struct Handling {
     /// The extension's own phones, or why none rings.
     pub(super) phones: Result<Vec<Target>, Cause>,
     pub(super) forward: Option<Forward>,
+    /// The mobile rings with the phones.
+    pub(super) rings_mobile: bool,
 }
 
 #[derive(Debug)]
@@ -74,10 +78,14 @@ pub(super) fn of(
     let rejection = call.rejection(state, tenant, extension);
     let phones = rejection.map_or_else(|| call.phones(state, here, tenant, extension), Err);
     let may_forward = rejection != Some(Cause::Declined) && call.may_be_forwarded(state, tenant, extension);
-    let forward =
-        || call.forward(state, tenant, &call.without_forwards_back(state, tenant, extension), &phones);
-    let forward = may_forward.then(forward).flatten();
-    Handling { phones, forward }
+    let is_free = matches!(phones, Ok(_) | Err(Cause::NotRegistered));
+    let rings_mobile = is_free && call.reaches_mobile(state, tenant, extension);
+    let mut handling = Handling { phones, forward: None, rings_mobile };
+    if may_forward {
+        handling.forward =
+            call.forward(state, tenant, &call.with_its_forwards(state, tenant, extension), &handling);
+    }
+    handling
 }
 
 impl<'a> Approach<'a> {
@@ -162,13 +170,26 @@ impl<'a> Approach<'a> {
 
     /// An extension forwards a call only once, which ends a loop. It forwards none if a target is an emergency number.
     fn may_be_forwarded(&self, state: &State, tenant: TenantId, extension: &Extension) -> bool {
-        let mut targets = extension.forward.iter().flat_map(|forward| forward.targets());
+        let mut targets =
+            extension.forward.iter().chain(&extension.forward_internal).flat_map(|forward| forward.targets());
         !diversion::has_forwarded(self.diversions, tenant, &extension.number)
             && targets.all(|to| !state.is_emergency(tenant, to))
     }
 
-    /// The extension without the forwards whose own target has placed, transferred or diverted this call.
-    pub(crate) fn without_forwards_back<'e>(
+    /// A mobile does not ring for a call of its own user, or for one that it has sent back.
+    pub(super) fn reaches_mobile(&self, state: &State, tenant: TenantId, extension: &Extension) -> bool {
+        extension.rings_mobile()
+            && matches!(self.path, Path::Direct | Path::Step(_))
+            && ![extension.mobile.as_str(), &extension.number].contains(&self.caller)
+            && self.diversions.iter().all(|one| one.number != extension.mobile)
+            && !diversion::has_forwarded(self.diversions, tenant, &extension.number)
+            && !state.is_emergency(tenant, &extension.mobile)
+            && state.tenant(tenant).is_some_and(|own| extension.rings_mobile_at(state.time, &own.timezone))
+    }
+
+    /// The extension with the forwards for this call's caller, except those whose own target has placed, transferred or
+    /// diverted it.
+    pub(crate) fn with_its_forwards<'e>(
         &self,
         state: &State,
         tenant: TenantId,
@@ -188,7 +209,11 @@ impl<'a> Approach<'a> {
                 || reported.any(|one| is_spelling(state, tenant, to, &one.number))
         };
         let mut own = Cow::Borrowed(extension);
-        if extension.forward.iter().flat_map(|forward| forward.targets()).any(|to| is_source(to))
+        let is_internal = state.extension(tenant, self.caller).is_some();
+        if let Some(rules) = extension.forward_for(is_internal, is_source) {
+            own.to_mut().forward = Some(Box::new(rules));
+        }
+        if own.forward.iter().flat_map(|forward| forward.targets()).any(|to| is_source(to))
             && let Some(rules) = own.to_mut().forward.as_deref_mut()
         {
             let targets = [&mut rules.always, &mut rules.busy, &mut rules.no_answer, &mut rules.unreachable];
@@ -202,7 +227,7 @@ impl<'a> Approach<'a> {
         state: &State,
         tenant: TenantId,
         extension: &Extension,
-        phones: &Result<Vec<Target>, Cause>,
+        Handling { phones, rings_mobile, .. }: &Handling,
     ) -> Option<Forward> {
         let is_busy = matches!(phones, Err(Cause::Busy));
         let rules = extension.forward.as_deref().filter(|rules| !rules.is_none());
@@ -213,12 +238,15 @@ impl<'a> Approach<'a> {
         let failover = || FlowPosition::of_pbx(&extension.number, extension.pbx.as_deref()?);
         let step = match self.path {
             Path::Handover | Path::Step(Forwarding::Ignored) => return None,
-            Path::Direct => return rules.and_then(|_| flow()).or_else(failover).map(Forward::Flow),
+            Path::Direct | Path::Intercom => {
+                let flow = (rules.is_some() || *rings_mobile).then(flow).flatten();
+                return flow.or_else(failover).map(Forward::Flow);
+            }
             Path::Step(Forwarding::Full) => return flow().map(Forward::Flow),
             Path::Step(step) => step,
         };
         let flow = flow()?;
-        if let Some(to) = flow.forwards_to(extension, phones.is_ok()) {
+        if let Some(to) = flow.forwards_to(extension, phones.is_ok() || *rings_mobile) {
             let reason = flow.diverter().map_or(DiversionReason::Unreachable, |(_, reason)| reason);
             return Some(Forward::AtOnce { to: to.to_owned(), reason, flow });
         }

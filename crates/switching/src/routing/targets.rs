@@ -30,7 +30,7 @@ const GROUP_RESOLVED_MAX: usize = 120;
 pub(super) struct Destination {
     pub(super) resolved: ResolvedTarget,
     pub(super) targets: Vec<Target>,
-    /// The further numbers of a member's follow-me.
+    /// The further numbers of a member's follow-me, or an extension's mobile.
     others: Vec<Destination>,
 }
 
@@ -239,25 +239,48 @@ impl Resolver<'_> {
             own_calls: &request.own_calls,
             fallback: Fallback::of(self.ctx, self.tenant, caller),
         };
-        let Handling { phones, forward } =
+        let Handling { phones, forward, rings_mobile } =
             handling::of(self.ctx.view, self.ctx.here, self.tenant, extension, call);
         let to = Party { number: extension.number.clone(), name: extension.name.clone() };
-        let own = match phones {
+        let mut own = match phones {
             Ok(targets) => Destination::new(to, targets, None),
             Err(cause) => self.skipped(extension, to, cause),
         };
+        // The first party of an originated call cannot confirm.
+        if rings_mobile && request.flow != ORIGINATE_FLOW {
+            self.add_mobile(&mut own, &extension.mobile, diversions);
+        }
         match forward {
             None => own,
             Some(Forward::Flow(flow)) => Destination::new(own.resolved.to, Vec::new(), Some(flow)),
             Some(Forward::AtOnce { to, reason, flow }) => {
                 self.forward_at_once(own, &to, reason, flow, diversions).unwrap_or_else(|| {
                     let mut rest = extension.clone();
-                    rest.forward.iter_mut().for_each(|rules| rules.always.clear());
+                    rest.forward
+                        .iter_mut()
+                        .chain(&mut rest.forward_internal)
+                        .for_each(|rules| rules.always.clear());
                     self.resolve_extension(from, &rest, diversions)
                 })
             }
             Some(Forward::NoAnswer { to, after }) => self.forward_later(own, to, after, diversions),
         }
+    }
+
+    /// Rings an extension's mobile beside its phones, on the terms of a forward. If that call is refused, the phones
+    /// alone decide the outcome.
+    fn add_mobile(&self, own: &mut Destination, number: &str, diversions: &[Diversion]) {
+        let owner = &own.resolved.to;
+        let mut mobile =
+            self.forward(owner, (&owner.number, DiversionReason::Unconditional), number, diversions);
+        if mobile.targets.is_empty() || mobile.resolved.to.number != number {
+            return own
+                .resolved
+                .decisions
+                .push(Decision::by(DecisionKind::Skipped, number).with_result("unreachable"));
+        }
+        (mobile.resolved.is_own_mobile, mobile.resolved.decisions) = (true, Vec::new());
+        own.others.push(mobile);
     }
 
     /// An extension whose phones do not ring.

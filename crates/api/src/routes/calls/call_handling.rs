@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::step::OpeningHours;
 use tandem_state::config::{Calendar, Extension, Forward, Resource, Secret, UserRole};
 use utoipa::ToSchema;
 
@@ -43,6 +44,24 @@ pub(crate) struct CallHandling {
     /// number, or send an empty string to remove it. Example: `"+447700900101"`.
     #[serde(skip_serializing_if = "Option::is_none")]
     mobile: Option<String>,
+    /// Also ring the mobile. `mobile` rings with the extension's phones, and accepts a call with 1. If omitted, the
+    /// setting is kept.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ring_mobile: Option<bool>,
+    /// Mobile hours. Up to 20 periods in the tenant's time zone to which `ring_mobile` is limited. If omitted, they are
+    /// kept; with an empty list, the mobile always rings. Example: `["Mon-Fri 08:00-18:00"]`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<String>>)]
+    mobile_hours: Option<Vec<OpeningHours>>,
+    /// Forward exceptions. Up to 200 numbers whose calls and transfers ring the extension in spite of an `always`
+    /// forward. The entry `internal` exempts all extensions from `forward.always`. If omitted, they are kept; an empty
+    /// list removes them. Example: `["102"]`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    forward_except: Option<Vec<String>>,
+    /// Forwards for internal callers. Each one that is set takes the place of that in `forward` when an extension
+    /// calls. If omitted, they are kept; an empty object removes them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    forward_internal: Option<Box<Forward>>,
     /// Calendar. An iCalendar or CalDAV calendar. The extension is in DND while it shows a busy event.
     #[serde(skip_serializing_if = "Option::is_none")]
     calendar: Option<Box<Calendar>>,
@@ -72,6 +91,10 @@ impl CallHandling {
             one_call,
             speed_dials,
             mobile: Some(extension.mobile.clone()).filter(|mobile| !mobile.is_empty()),
+            ring_mobile: shown.ring_mobile,
+            mobile_hours: shown.mobile_hours,
+            forward_except: shown.forward_except,
+            forward_internal: shown.forward_internal,
             calendar: calendar.filter(|_| !hides_calendar),
             calendar_error,
             pin,
@@ -105,8 +128,8 @@ pub(crate) async fn show(
 
 /// Replace an extension's call handling
 ///
-/// Omitted fields are reset to their defaults, except `pin` and `mobile`. Users and supervisors can change only their
-/// own extension.
+/// Omitted fields are reset to their defaults, except those that say that they are kept. Users and supervisors can
+/// change only their own extension.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/reach/{extension}", tag = "extensions",
     params(("tenant" = String, Path), ("extension" = String, Path)), request_body = CallHandling,
     responses((status = 200, body = CallHandling)))]
@@ -130,6 +153,10 @@ pub(crate) async fn change(
             speed_dials,
             calendar,
             pin,
+            ring_mobile: body.ring_mobile,
+            mobile_hours: body.mobile_hours.clone(),
+            forward_except: body.forward_except.clone(),
+            forward_internal: body.forward_internal.clone(),
             ..known.clone()
         };
         updated.mobile = body.mobile.clone().unwrap_or(updated.mobile);

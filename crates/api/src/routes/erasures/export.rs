@@ -204,7 +204,9 @@ fn summary(
     let settings = |own: &Extension| {
         json!({"number": own.number, "name": own.name, "email": own.email, "mobile": own.mobile,
             "teams_number": own.teams_number, "forward": own.forward, "speed_dials": own.speed_dials,
-            "refuses": own.refuses, "voicemail": own.voicemail})
+            "refuses": own.refuses, "voicemail": own.voicemail, "ring_mobile": own.rings_mobile(),
+            "mobile_hours": own.mobile_hours, "forward_except": own.forward_except,
+            "forward_internal": own.forward_internal})
     };
     let (extension, deleted) =
         (held.extension.map(settings), Value::from_iter(deleted.iter().copied().map(settings)));

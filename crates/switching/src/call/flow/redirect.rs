@@ -138,11 +138,7 @@ impl Call {
             Some(leg.late_forward(DiversionReason::NoAnswer, to))
         };
         while let Some(forward) = self.legs.callees.iter().find(is_due).and_then(late_forward) {
-            let phones = self
-                .legs
-                .callees
-                .iter()
-                .filter(|leg| leg.party.number == forward.by.number && leg.is_open_attempt());
+            let phones = self.legs.callees.iter().filter(|leg| leg.rings_for(&forward.by.number));
             for id in phones.map(|leg| leg.id).collect::<Vec<LegId>>() {
                 self.legs.release_leg(&mut self.attempts, now, id, Cause::NoAnswer);
                 self.legs.leg_mut(id).into_iter().for_each(|leg| leg.forwards = None);

@@ -96,6 +96,8 @@ pub struct ResolvedTarget {
     pub cause: Cause,
     /// The extension whose call forwarding leads to `to`, and which pays for it.
     pub forwarded_by: Option<Party>,
+    /// `to` is the mobile of `forwarded_by`, and takes the call as that extension.
+    pub is_own_mobile: bool,
     /// The diversion history at `to`, if a forward leads there.
     pub diversions: Vec<Diversion>,
     /// The forwards and skipped extensions on the way to `to`, for the timeline.
@@ -126,6 +128,7 @@ impl ResolvedTarget {
             position: None,
             cause,
             forwarded_by: None,
+            is_own_mobile: false,
             diversions,
             decisions,
             consultation: None,
@@ -304,7 +307,7 @@ impl Call {
     }
 
     /// Rings the resolved targets. Each number is a separate attempt.
-    fn ring_targets(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
+    fn ring_targets(&mut self, now: Now, mut resolved: Vec<ResolvedTarget>) {
         let (Some(running), Phase::Dialling { .. }) = (self.flow.running.clone(), &self.legs.phase) else {
             return;
         };
@@ -342,10 +345,15 @@ impl Call {
         let has_forwards = resolved.iter().any(|target| target.forwarded_by.is_some());
         let confirms_forwards = has_forwards && is_contested && may_confirm();
         let confirms_members = !running.confirming.is_empty() && may_confirm();
-        for ResolvedTarget { to, phones, position, cause, forwarded_by, diversions, .. } in resolved {
+        // A mobile that cannot confirm does not ring.
+        resolved.retain(|target| !target.is_own_mobile || may_confirm());
+        for ResolvedTarget { to, phones, position, cause, forwarded_by, diversions, is_own_mobile, .. } in
+            resolved
+        {
+            let owner = forwarded_by.clone().filter(|_| is_own_mobile);
             let is_confirmed = confirms_forwards && forwarded_by.is_some();
             let member = &forwarded_by.as_ref().unwrap_or(&to).number;
-            let must_confirm = confirms_members && running.confirming.contains(member);
+            let must_confirm = is_own_mobile || (confirms_members && running.confirming.contains(member));
             let number = self.attempts.next_number();
             if !self.attempts.has_room() {
                 break;
@@ -376,6 +384,7 @@ impl Call {
                 leg.use_epoch_blocks(self.legs.info.epoch);
                 let is_confirmed = must_confirm || (is_confirmed && leg.is_trunk());
                 leg.control.ring_for(forwarders(&running.position, &diversions, &leg));
+                leg.control.ring_as_mobile_of(owner.clone());
                 if is_confirmed || running.needs_confirmation || self.dialling.is_originating() {
                     leg.require_confirmation();
                 }

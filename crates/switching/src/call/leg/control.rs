@@ -1,5 +1,6 @@
 //! The replicated effects of call control and of handovers on a leg's party.
 
+use tandem_state::Party;
 use tandem_state::calls::{CallLabel, ControlAction, LegControl, MoveKind, MoveOutcome, PartyMove};
 
 /// Reads as the [`LegControl`] of the records. Moves are counted without gaps, and each has one outcome. A party keeps
@@ -7,6 +8,8 @@ use tandem_state::calls::{CallLabel, ControlAction, LegControl, MoveKind, MoveOu
 #[derive(Debug, Clone)]
 pub(in crate::call) struct PartyControl {
     state: LegControl,
+    /// The extension whose mobile rings on this leg. A successor rings anew, so it is not replicated.
+    owner: Option<Box<Party>>,
 }
 
 impl std::ops::Deref for PartyControl {
@@ -19,7 +22,7 @@ impl std::ops::Deref for PartyControl {
 
 impl PartyControl {
     pub(super) fn new(record: Option<Box<LegControl>>) -> PartyControl {
-        PartyControl { state: record.map(|state| *state).unwrap_or_default() }
+        PartyControl { state: record.map(|state| *state).unwrap_or_default(), owner: None }
     }
 
     pub(in crate::call) fn record(&self) -> Option<Box<LegControl>> {
@@ -54,6 +57,22 @@ impl PartyControl {
     /// The leg rings for these extensions, which have forwarded their call.
     pub(in crate::call) fn ring_for(&mut self, forwarders: Vec<String>) {
         self.state.forwarders.extend(forwarders);
+    }
+
+    pub(in crate::call) fn ring_as_mobile_of(&mut self, owner: Option<Party>) {
+        self.owner = owner.map(Box::new);
+    }
+
+    pub(in crate::call) fn rings_as_mobile_of(&self, extension: &str) -> bool {
+        self.owner.as_ref().is_some_and(|owner| owner.number == extension)
+    }
+
+    /// The mobile with this number has taken the call. Returns the extension that it is from now on, if any.
+    pub(in crate::call) fn answer_as_mobile(&mut self, number: &str) -> Option<Party> {
+        let owner = *self.owner.take()?;
+        self.state.forwarders.retain(|forwarder| *forwarder != owner.number);
+        number.clone_into(&mut self.state.mobile);
+        Some(owner)
     }
 
     pub(in crate::call) fn ring_for_handover(&mut self) {

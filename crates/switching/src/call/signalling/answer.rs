@@ -220,6 +220,7 @@ impl Call {
     pub(in crate::call) fn select_winner(&mut self, now: Now, id: LegId) {
         self.flow.remember_queue(&self.legs, &self.attempts, now, id);
         if self.flow.is_running() {
+            self.attempts.adopt_mobile(&mut self.legs, now, id);
             self.attempts.promote_winner(&mut self.legs, now, id, self.transfers.transferor());
         }
         self.legs.leg_mut(id).into_iter().for_each(Leg::take_answering_party);

@@ -83,8 +83,11 @@ impl Leg {
 
     /// Names that party before the answer is committed, so that its recording rule applies and not the forwarder's.
     pub(in crate::call) fn take_answering_party(&mut self) {
-        if let Some(party) =
-            self.connected.answered_by.take().filter(|party| party.number != self.party.number)
+        if let Some(party) = self
+            .connected
+            .answered_by
+            .take()
+            .filter(|party| party.number != self.party.number && !self.control.is_mobile())
         {
             self.party.identify(*party);
         }

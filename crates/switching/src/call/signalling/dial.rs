@@ -394,7 +394,7 @@ impl Dialling {
         }
         let user = legs.leg_mut(id).map(|leg| leg.party.number.clone());
         self.on_target_failed(legs, attempts, now, id, cause);
-        let is_same_user = |leg: &&Leg| leg.is_open_attempt() && Some(&leg.party.number) == user.as_ref();
+        let is_same_user = |leg: &&Leg| user.as_ref().is_some_and(|user| leg.rings_for(user));
         let same_user_legs: Vec<LegId> = legs.callees.iter().filter(is_same_user).map(|leg| leg.id).collect();
         if same_user_legs.is_empty() {
             return;

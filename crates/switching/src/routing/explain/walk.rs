@@ -4,13 +4,14 @@
 use tandem_callflow::simulation::{AGENT_ANSWERS, ringing_text};
 use tandem_callflow::{Progress, TurnRequest};
 use tandem_state::calls::{Decision, DecisionKind};
-use tandem_state::config::Queue;
+use tandem_state::config::{Extension, Queue};
 use tandem_state::hours::Circumstances;
 use tandem_state::{AgentState, CallDirection, Cause, Party, TenantId};
 
 use super::{ANONYMOUS, Steps};
 use crate::call::{FlowPosition, ResolveRequest};
 use crate::context::NodeContext;
+use crate::routing::handling::Approach;
 use crate::routing::targets::{Destination, Resolver};
 use crate::{refusal, routing};
 
@@ -101,6 +102,14 @@ impl<'a> Walk<'a> {
         }
     }
 
+    /// The number to which an extension's own flow forwards this caller before any phone rings.
+    pub(super) fn forwards_to(&self, flow: &FlowPosition, own: &Extension) -> Option<String> {
+        let (view, tenant, call) = (self.ctx.view, self.tenant, Approach::direct(&self.caller.number));
+        let is_reachable =
+            routing::is_reachable(self.ctx, tenant, own) || call.reaches_mobile(view, tenant, own);
+        flow.forwards_to(&call.with_its_forwards(view, tenant, own), is_reachable).map(str::to_owned)
+    }
+
     fn resolve(&self, position: &FlowPosition, payer: &Party, to: &[String]) -> Vec<Destination> {
         let request = ResolveRequest {
             from: payer.clone(),
@@ -170,7 +179,7 @@ impl<'a> Walk<'a> {
     ) {
         let (ctx, to) = (self.ctx, &found.resolved.to);
         if let Some(own) = ctx.view.extension(self.tenant, &to.number).filter(|_| next.is_paid_by_callee()) {
-            let onward = next.forwards_to(own, routing::is_reachable(ctx, self.tenant, own));
+            let onward = self.forwards_to(next, own);
             steps.extend(
                 onward.map(|onward| ("forward", format!("{} forwards the call to {onward}", own.number))),
             );

@@ -50,6 +50,24 @@ impl Legs {
 }
 
 impl Attempts {
+    /// Makes a winner that has rung as an extension's mobile that extension. As after a handover, the conversation is
+    /// the extension's attempt, and the mobile's own goes on for its charge.
+    pub(in crate::call) fn adopt_mobile(&mut self, legs: &mut Legs, now: Now, winner: LegId) {
+        let Some(leg) = legs.leg_mut(winner) else { return };
+        let Some(to) = leg.control.answer_as_mobile(&leg.party.number) else { return };
+        leg.party.identify(to.clone());
+        if self
+            .others
+            .iter()
+            .any(|one| one.to.number == to.number && one.answer.is_none() && one.end.is_none())
+        {
+            return;
+        }
+        let (number, start, trunk) = (self.next_number(), now.cluster, self.inbound_trunk(legs));
+        let (answer, end, quality, by, charge, carriers) = Default::default();
+        self.others.push(Attempt { number, to, start, answer, end, quality, trunk, by, charge, carriers });
+    }
+
     /// Stops billing the mobiles whose legs have ended while the call continues. Returns whether there were any.
     pub(in crate::call) fn end_left_mobiles(&mut self, legs: &mut Legs, now: Now) -> bool {
         let left = legs.callees.iter_mut().filter(|leg| leg.is_over());
@@ -160,6 +178,11 @@ impl Call {
 }
 
 impl Leg {
+    /// Whether this is one of the party's phones that ring, or its mobile.
+    pub(in crate::call) fn rings_for(&self, number: &str) -> bool {
+        self.is_open_attempt() && (self.party.number == number || self.control.rings_as_mobile_of(number))
+    }
+
     /// The number at which the party was reached. An extension's leg at its mobile has the mobile's.
     pub(in crate::call) fn reached_number(&self) -> &str {
         if self.control.is_mobile() { &self.control.mobile } else { &self.party.number }

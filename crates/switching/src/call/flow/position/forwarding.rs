@@ -28,8 +28,8 @@ fn target(extension: &Extension, rule: DiversionReason) -> Option<&str> {
 }
 
 impl FlowPosition {
-    /// The call forwarding flow of an extension. `None` if it has no forwarding, or is busy and has no forwarding for
-    /// that case.
+    /// The call forwarding flow of an extension. `None` if it has neither forwarding nor a mobile that rings, or is
+    /// busy and has no forwarding for that case.
     pub(crate) fn forwarding(extension: &Extension, is_busy: bool) -> Option<FlowPosition> {
         let number = &extension.number;
         let named = |what: &str| format!("{what}/{number}");
@@ -41,7 +41,7 @@ impl FlowPosition {
             DiversionReason::ALL.into_iter().filter_map(|rule| Some((rule.rule(), target(extension, rule)?)));
         let mut steps: BTreeMap<String, Step> = rules.map(|(what, to)| (named(what), leads(to))).collect();
         let start = match is_busy {
-            _ if steps.is_empty() => return None,
+            _ if steps.is_empty() && !extension.rings_mobile() => return None,
             _ if steps.contains_key(&named("always")) => named("always"),
             true if steps.contains_key(&named("busy")) => named("busy"),
             true => return None,

@@ -1,0 +1,90 @@
+//! The settings of an extension that depend on the caller or the time: forward exceptions, forwards for internal
+//! callers, and a mobile that rings with its phones.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use tandem_callflow::reason;
+use tandem_callflow::step::Schedule;
+
+use crate::config::{Extension, Forward, ValidationError, is_number};
+use crate::ids::ClusterTime;
+
+/// The entry in [`Extension::forward_except`] that stands for all extensions.
+const INTERNAL: &str = "internal";
+const EXCEPTIONS_MAX: usize = 200;
+const HOURS_MAX: usize = 20;
+
+impl Extension {
+    /// Whether the mobile rings with the phones, at least during its hours.
+    pub fn rings_mobile(&self) -> bool {
+        self.ring_mobile == Some(true)
+    }
+
+    /// Not for `apply`, because nodes may have different rules for a time zone.
+    pub fn rings_mobile_at(&self, now: ClusterTime, zone: &str) -> bool {
+        let Some(open) = self.mobile_hours.clone() else { return self.rings_mobile() };
+        let at = i64::try_from(now.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+        let local = TimeZone::get(zone).unwrap_or(TimeZone::UTC).to_datetime(at.unwrap_or_default());
+        self.rings_mobile() && Schedule { open, ..Schedule::default() }.is_open_at(local)
+    }
+
+    /// The forwards for one call, if they can differ from `forward`. `is_source` recognises its caller or transferor.
+    pub fn forward_for(&self, is_internal: bool, is_source: impl Fn(&str) -> bool) -> Option<Forward> {
+        let (except, internal) =
+            (self.forward_except.as_deref().unwrap_or_default(), self.forward_internal.as_deref());
+        if except.is_empty() && internal.is_none() {
+            return None;
+        }
+        let mut rules = self.forward.as_deref().cloned().unwrap_or_default();
+        if is_internal && except.iter().any(|entry| entry == INTERNAL) {
+            rules.always.clear();
+        }
+        if let Some(Forward { always, busy, no_answer, unreachable, after }) =
+            internal.filter(|_| is_internal)
+        {
+            let own = [&mut rules.always, &mut rules.busy, &mut rules.no_answer, &mut rules.unreachable];
+            let pairs = own.into_iter().zip([always, busy, no_answer, unreachable]);
+            pairs.filter(|(_, to)| !to.is_empty()).for_each(|(own, to)| own.clone_from(to));
+            rules.after = after.or(rules.after);
+        }
+        if except.iter().any(|entry| entry != INTERNAL && is_source(entry)) {
+            rules.always.clear();
+        }
+        Some(rules)
+    }
+
+    /// A request that removes the mobile's number also stops its ringing, unless it asks for both.
+    pub(super) fn complete_reach(&mut self, former: Option<&Extension>) {
+        let kept = || former?.ring_mobile.filter(|_| !self.mobile.is_empty() && self.pbx.is_none());
+        self.ring_mobile = self.ring_mobile.or_else(kept).filter(|rings| *rings);
+        let hours = self.mobile_hours.take().or_else(|| former?.mobile_hours.clone());
+        self.mobile_hours = hours.filter(|hours| !hours.is_empty());
+        let except = self.forward_except.take().or_else(|| former?.forward_except.clone());
+        self.forward_except = except.filter(|except| !except.is_empty());
+        let internal = self.forward_internal.take().or_else(|| former?.forward_internal.clone());
+        self.forward_internal = internal.filter(|rules| **rules != Forward::default());
+    }
+
+    pub(super) fn check_reach(&self) -> Result<(), ValidationError> {
+        let except = self.forward_except.as_deref().unwrap_or_default();
+        let (field, why) = if self.rings_mobile() && self.mobile.is_empty() {
+            ("ring_mobile", reason!(Required, "requires a `mobile`"))
+        } else if self.rings_mobile() && self.pbx.is_some() {
+            ("ring_mobile", reason!(NotApplicable, "is not for a PBX"))
+        } else if self.mobile_hours.as_ref().is_some_and(|hours| hours.len() > HOURS_MAX) {
+            ("mobile_hours", reason!(BadList, "has more than {HOURS_MAX} periods"))
+        } else if except.len() > EXCEPTIONS_MAX || !except.iter().all(|one| one == INTERNAL || is_number(one))
+        {
+            (
+                "forward_except",
+                reason!(BadList, "is not a list of up to {EXCEPTIONS_MAX} numbers, or `internal`"),
+            )
+        } else if let Some(Err(wrong)) = self.forward_internal.as_ref().map(|rules| rules.check(&self.number))
+        {
+            ("forward_internal", wrong.why)
+        } else {
+            return Ok(());
+        };
+        Err(ValidationError::new(field, why))
+    }
+}
