@@ -27,8 +27,9 @@ pub use speech::{Language, Sentence, Text, Utterance};
 pub use step::{
     Action, AdmissionResult, ConferenceCommand, ConferenceStep, ConferenceStepState, ConferenceUpdate, Dial,
     Event, Fax, FaxStepState, ForwardCondition, Forwarding, Hangup, Hold, Mailbox, MailboxAction, Menu,
-    MonitorMode, MonitorTarget, Play, QueueDecision, QueueStatus, QueueStep, QueueStepState, ResourceRef,
-    Setting, Step, StepState, Supervise, SuperviseStepState, Voicemail, WebhookReply, WebhookRequest,
+    MonitorMode, MonitorTarget, Play, QueueDecision, QueueExits, QueueStatus, QueueStep, QueueStepState,
+    ResourceRef, Setting, Step, StepState, Supervise, SuperviseStepState, Voicemail, WebhookReply,
+    WebhookRequest,
 };
 pub use step::{DialStepState, RingCursor, RingTurn, TurnRequest, WantedTurn};
 pub use step::{Directory, DirectoryEntry, ExtensionSearch, SearchResult};

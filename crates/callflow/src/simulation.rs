@@ -12,7 +12,7 @@ use crate::step::{
 };
 use crate::step::{ExtensionSearch, SearchResult};
 use crate::step::{RingTurn, Setting, TurnRequest, WantedTurn};
-use crate::{Fact, Lookup};
+use crate::{Fact, Lookup, QueueExits, QueueStatus};
 
 /// The outcome of dialling these numbers in this step, such as `busy`, or `None` if one of them answers. A queue dials
 /// no number.
@@ -204,17 +204,8 @@ fn simulate_action(
             let what = format!("the webhook {} is assumed to return {outcome:?}", request.url);
             (Some(what), event(Event::WebhookReply(WebhookReply { outcome, values })))
         }
-        Action::QueryQueue(queue) => {
-            let ended = (caller.unanswered)(&[], progress)
-                .map(|_| Event::QueueDecision(QueueDecision::Ended("timeout".to_owned())));
-            let what = format!("the caller waits in the queue {queue}");
-            match ended {
-                Some(event) => {
-                    (Some(format!("{what} until the maximum wait time is reached")), Some(Next::Event(event)))
-                }
-                None => (Some(format!("{what}{AGENT_ANSWERS}")), Some(Next::End)),
-            }
-        }
+        Action::QueryQueue(queue) => simulate_queue(&queue, caller, step, progress),
+        Action::LeaveQueue { queue, .. } => (Some(format!("the caller leaves the queue {queue}")), None),
         Action::RequestAdmission { conference, .. } => {
             let open = AdmissionResult::Admitted {
                 is_moderator: false,
@@ -271,6 +262,30 @@ pub fn ringing_text(numbers: &[String], is_answered: bool) -> String {
         [one] => format!("{one} rings{answer}"),
         _ => format!("{} ring{answer}", numbers.join(", ")),
     }
+}
+
+fn simulate_queue(
+    queue: &str,
+    caller: &SimulatedCaller,
+    step: Option<&Step>,
+    progress: &Progress,
+) -> (Option<String>, Option<Next>) {
+    let (fact, mut status) = ((caller.look_up)(&Lookup::Queue(queue.to_owned())), QueueStatus::default());
+    if let Fact::Queue { exits, is_full, is_unstaffed } = fact.clone() {
+        status.decision = is_full.then(|| QueueDecision::Ended(QueueExits::FULL.to_owned()));
+        (status.exits, status.is_unstaffed) = (exits, is_unstaffed);
+    }
+    let waits = format!("the caller waits in the queue {queue}");
+    let may_leave = step.is_some_and(|step| status.exits.leads_on(QueueExits::UNSTAFFED, &step.then));
+    let text = if status.decision.is_some() || (status.is_unstaffed && may_leave) {
+        format!("{} at the queue {queue}", fact.describe())
+    } else if (caller.unanswered)(&[], progress).is_some() {
+        status.decision = Some(QueueDecision::Ended(QueueExits::TIMEOUT.to_owned()));
+        format!("{waits} until the maximum wait time is reached")
+    } else {
+        return (Some(format!("{waits}{AGENT_ANSWERS}")), Some(Next::End));
+    };
+    (Some(text), Some(Next::Event(Event::QueueStatus(status))))
 }
 
 /// Describes a target such as `queue:support`, at which no phone rings. `None` for numbers.

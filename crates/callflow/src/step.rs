@@ -52,7 +52,7 @@ pub use mailbox::{GreetingKind, Mailbox, MailboxAction, MailboxRequest};
 pub use menu::Menu;
 pub use night_mode::NightModeStep;
 pub use play::Play;
-pub use queue::{QueueDecision, QueueStatus, QueueStep, StepState as QueueStepState};
+pub use queue::{QueueDecision, QueueExits, QueueStatus, QueueStep, StepState as QueueStepState};
 pub use room::{
     AdmissionResult, ConferenceCommand, ConferenceStep, ConferenceUpdate, StepState as ConferenceStepState,
 };
@@ -219,6 +219,12 @@ pub enum Action {
     /// No member of the group has answered, and the next [`Action::Dial`] goes to its overflow.
     Overflow {
         group: String,
+        to: String,
+    },
+    /// The wait has ended, and the next [`Action::Dial`] goes to one of the queue's destinations.
+    LeaveQueue {
+        queue: String,
+        outcome: String,
         to: String,
     },
     /// Records the caller's name, for call screening or a conference announcement.

@@ -6,9 +6,10 @@ mod legacy;
 pub(crate) mod night_mode;
 pub mod public_holidays;
 
-use crate::config::{Common, HolidayList, NightMode};
+use crate::config::{HolidayList, NightMode};
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::dialled::e164;
+use crate::tables::State;
 use crate::tenants::blocklist::{caller_matches, normalized};
 
 pub use holiday_list::{HolidayDates, warnings};
@@ -17,7 +18,7 @@ pub use tandem_callflow::{Fact, Lookup};
 /// A real or simulated call, whose routing steps ask questions.
 #[derive(Debug, Clone, Copy)]
 pub struct Circumstances<'a> {
-    pub state: &'a Common,
+    pub state: &'a State,
     pub tenant: TenantId,
     pub now: ClusterTime,
     /// The caller's number. One without digits is withheld.
@@ -44,6 +45,16 @@ impl Circumstances<'_> {
                 }
                 Fact::Holidays { at: *at, days }
             }
+            Lookup::Queue(name) => match self.state.find::<crate::config::Queue>(self.tenant, name) {
+                Some(queue) => Fact::Queue {
+                    exits: queue.exits(),
+                    is_full: queue.places.is_some_and(|places| {
+                        self.state.queues.waiting_before(self.tenant, name, None) >= places
+                    }),
+                    is_unstaffed: queue.is_unstaffed(self.state, self.tenant),
+                },
+                None => lookup.default_fact(),
+            },
             Lookup::Caller(patterns) => {
                 let matching = patterns.iter().filter_map(|one| Some((self.specificity(&one.0)?, one)));
                 Fact::Caller(matching.max_by_key(|(rank, _)| *rank).map(|(_, one)| one.clone()))

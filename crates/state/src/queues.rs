@@ -1,5 +1,6 @@
 //! Call queues (ACD): callers, agents, distribution and statistics.
 
+pub(crate) mod destinations;
 pub(crate) mod distribution;
 pub(crate) mod legacy;
 pub(crate) mod members;

@@ -306,7 +306,7 @@ impl Call {
             Input::NothingRecorded if self.flow.withdraw_confirmation() => self.set_media(),
             Input::NothingRecorded => {}
             Input::QueueStatus(standing) => self.on_queue_status(now, standing),
-            Input::QueueEvent(turn) => self.on_queue_event(now, turn),
+            Input::QueueEvent(queue, turn) => self.on_queue_event(now, queue, turn),
             Input::BotTransfer(_) | Input::FlowEvent(tandem_callflow::Event::Stream(_)) => {
                 self.on_bot_input(now, input)
             }

@@ -10,9 +10,10 @@ use crate::session::Session;
 /// The fields that support may change: first those that hold no destination, and then those that can.
 fn open_fields(kind: Kind) -> (&'static str, &'static str) {
     match kind {
-        Kind::Extension => {
-            ("name group do_not_disturb one_call refuses unlisted dtmf_fallback", "forward speed_dials")
-        }
+        Kind::Extension => (
+            "name group do_not_disturb one_call refuses unlisted dtmf_fallback",
+            "forward forward_internal speed_dials",
+        ),
         Kind::Number => ("to caller_name_prefix alert_info", ""),
         Kind::RingGroup => (
             "display_name strategy ring timeout ignore_forwarding caller_name_prefix alert_info music",
@@ -20,8 +21,8 @@ fn open_fields(kind: Kind) -> (&'static str, &'static str) {
         ),
         Kind::Queue => (
             "display_name strategy agents wrap_up longest_wait ring places music announce answer_within priority \
-             caller_name_prefix alert_info",
-            "",
+             caller_name_prefix alert_info exit_key message pause_after_misses",
+            "overflow full unstaffed exit",
         ),
         Kind::NightMode => ("active until", ""),
         Kind::HolidayList => ("display_name country region days except include", ""),

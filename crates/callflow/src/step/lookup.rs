@@ -3,6 +3,8 @@
 
 use jiff::civil::{Date, DateTime};
 
+use super::QueueExits;
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Lookup {
     /// Answered with [`Fact::NightMode`].
@@ -11,6 +13,8 @@ pub enum Lookup {
     Holidays { lists: Vec<String>, at: DateTime },
     /// Compares the caller with patterns, each with its group. Answered with [`Fact::Caller`].
     Caller(Vec<(String, String)>),
+    /// A simulation's stand-in for a caller's status in this queue. Answered with [`Fact::Queue`].
+    Queue(String),
 }
 
 /// The answer to a [`Lookup`].
@@ -26,6 +30,11 @@ pub enum Fact {
     },
     /// The pattern that matches best, and its group.
     Caller(Option<(String, String)>),
+    Queue {
+        exits: QueueExits,
+        is_full: bool,
+        is_unstaffed: bool,
+    },
 }
 
 impl Lookup {
@@ -35,6 +44,9 @@ impl Lookup {
             Lookup::NightMode(_) => Fact::NightMode { is_active: false },
             Lookup::Holidays { at, .. } => Fact::Holidays { at: *at, days: Vec::new() },
             Lookup::Caller(_) => Fact::Caller(None),
+            Lookup::Queue(_) => {
+                Fact::Queue { exits: QueueExits::default(), is_full: false, is_unstaffed: false }
+            }
         }
     }
 }
@@ -51,6 +63,9 @@ impl Fact {
             },
             Fact::Caller(Some((pattern, _))) => format!("the caller matches {pattern}"),
             Fact::Caller(None) => "the caller matches no pattern".to_owned(),
+            Fact::Queue { is_full: true, .. } => "no place is free".to_owned(),
+            Fact::Queue { is_unstaffed: true, .. } => "no agent is logged in".to_owned(),
+            Fact::Queue { .. } => "an agent is logged in".to_owned(),
         }
     }
 }

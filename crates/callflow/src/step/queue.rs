@@ -1,5 +1,7 @@
 //! The `queue` step: the caller waits in a queue (ACD) for an agent, with position announcements and callbacks.
 
+mod exits;
+
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::{PartialSchema, ToSchema};
@@ -10,6 +12,8 @@ use crate::graph::Then;
 use crate::prompt::Prompt;
 use crate::speech;
 use crate::{Reason, reason};
+
+pub use exits::QueueExits;
 
 /// The settings of the `queue` step. `Written` is their JSON form, and has the reference text.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize)]
@@ -36,8 +40,11 @@ pub struct QueueStep {
 ///
 /// - `timeout`: the caller has waited for the queue's `longest_wait`.
 /// - `full`: the queue already has its maximum number of waiting callers.
+/// - `unstaffed`: no agent is logged in. Without a next step or a destination, the caller waits.
 /// - `called_back`: the caller pressed 1 to request a callback, in a queue that offers them.
 /// - a key (`0` to `9`, `*` or `#`) that `then` lists: the caller pressed it while no agent was ringing.
+///
+/// An outcome without a next step leads to the queue's own destination, if it has one.
 ///
 /// Example: `{"name": "support", "skill": "german", "level": 3}`.
 #[derive(Serialize, Deserialize, ToSchema)]
@@ -126,6 +133,26 @@ pub struct QueueStatus {
     pub offers_callback: bool,
     /// The latest update, in case the step has missed it.
     pub decision: Option<QueueDecision>,
+    /// The prompt that interrupts the music with each announcement.
+    pub message: Option<Prompt>,
+    pub is_unstaffed: bool,
+    pub exits: QueueExits,
+}
+
+impl Default for QueueStatus {
+    fn default() -> Self {
+        QueueStatus {
+            music: Prompt::built_in("hold-music"),
+            announce: None,
+            position: 1,
+            minutes: None,
+            offers_callback: false,
+            decision: None,
+            message: None,
+            is_unstaffed: false,
+            exits: QueueExits::default(),
+        }
+    }
 }
 
 /// A queue's decision about a waiting caller.
@@ -169,9 +196,59 @@ pub struct StepState {
     pub wants_callback: bool,
     #[n(110, since = 5)]
     pub priority: u32,
+    /// The queue's destinations at the last status. `None` if it has none.
+    #[n(111, since = 6)]
+    exits: Option<QueueExits>,
+    /// The destination for which the caller has left the queue.
+    #[n(112, since = 6)]
+    left_for: Option<String>,
 }
 
 impl StepState {
+    /// False once the step dials one of the queue's destinations.
+    pub fn is_in_queue(&self) -> bool {
+        self.left_for.is_none()
+    }
+
+    fn leads_on(&self, outcome: &str, then: &Then) -> bool {
+        self.exits.as_ref().unwrap_or(&QueueExits::default()).leads_on(outcome, then)
+    }
+
+    fn leave(&mut self, outcome: String, then: &Then) -> Vec<Action> {
+        self.left_for = self.exits.as_ref().and_then(|exits| exits.target(&outcome, then)).cloned();
+        let Some(to) = self.left_for.clone() else { return vec![Action::End(outcome)] };
+        vec![Action::LeaveQueue { queue: self.queue.clone(), outcome, to: to.clone() }, dial_exit(to)]
+    }
+
+    fn on_status(&mut self, status: QueueStatus, then: &Then) -> Vec<Action> {
+        let QueueStatus { music, announce, position, minutes, offers_callback, decision, message, .. } =
+            status;
+        self.exits = Some(status.exits).filter(|exits| !exits.targets.is_empty());
+        let is_waiting = decision.is_none() && !self.is_ringing;
+        if let Some(QueueDecision::Ended(outcome)) = decision {
+            return self.leave(outcome, then);
+        }
+        if status.is_unstaffed && is_waiting && self.leads_on(QueueExits::UNSTAFFED, then) {
+            return self.leave(QueueExits::UNSTAFFED.to_owned(), then);
+        }
+        let is_new = offers_callback && self.playback == Playback::Nothing;
+        let message = message.filter(|_| self.playback == Playback::Music);
+        let has_news = announce.is_some() || is_new || message.is_some();
+        self.may_request_callback = offers_callback;
+        if has_news && is_waiting && self.playback != Playback::Announcement {
+            self.playback = Playback::Announcement;
+            let position = announce.map(|_| speech::queue_position(position, minutes));
+            let offer = offers_callback.then(|| Prompt::built_in("call-back-offer"));
+            return vec![Action::Play(
+                message.into_iter().chain(position.into_iter().flatten()).chain(offer).collect(),
+            )];
+        }
+        let music = (self.playback != Playback::Music).then(|| Action::PlayLoop(vec![music]));
+        self.playback = Playback::Music;
+        let offer = decision.into_iter().flat_map(|decision| on_decision(self, decision, then));
+        music.into_iter().chain([Action::SetTimer(announce.unwrap_or(POLL_INTERVAL))]).chain(offer).collect()
+    }
+
     /// The state of a caller in this queue after a number of unanswered offers.
     pub fn after_offers(queue: &str, unanswered_offers: u32) -> StepState {
         StepState { queue: queue.to_owned(), unanswered_offers, ..StepState::default() }
@@ -214,11 +291,12 @@ impl Kind for QueueStep {
     }
 
     fn ends_with(&self, outcome: &str) -> bool {
-        matches!(outcome, "timeout" | "full" | CALLED_BACK) || is_key(outcome)
+        matches!(outcome, QueueExits::TIMEOUT | QueueExits::FULL | QueueExits::UNSTAFFED | CALLED_BACK)
+            || is_key(outcome)
     }
 
     fn is_immediate(outcome: &str) -> bool {
-        outcome == "full"
+        matches!(outcome, QueueExits::FULL | QueueExits::UNSTAFFED)
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {
@@ -227,6 +305,13 @@ impl Kind for QueueStep {
 
     fn handle_event(&self, state: &mut StepState, event: Event, then: &Then) -> Vec<Action> {
         let query = || vec![Action::QueryQueue(self.queue.clone())];
+        if let Some(to) = &state.left_for {
+            return match event {
+                Event::Started => vec![dial_exit(to.clone())],
+                Event::Unanswered(outcome) => vec![Action::End(outcome.to_owned())],
+                _ => Vec::new(),
+            };
+        }
         match event {
             Event::Started | Event::Played if state.wants_callback => {
                 vec![Action::End(CALLED_BACK.to_owned())]
@@ -238,34 +323,8 @@ impl Kind for QueueStep {
                 (state.skill, state.level, state.priority) = (self.skill.clone(), self.level, self.priority);
                 query()
             }
-            Event::QueueStatus(QueueStatus {
-                music,
-                announce,
-                position,
-                minutes,
-                offers_callback,
-                decision,
-            }) => {
-                let is_new = offers_callback && state.playback == Playback::Nothing;
-                let should_announce = state.playback != Playback::Announcement
-                    && (announce.is_some() || is_new)
-                    && decision.is_none()
-                    && !state.is_ringing;
-                state.may_request_callback = offers_callback;
-                let mut actions = if should_announce {
-                    state.playback = Playback::Announcement;
-                    let position = announce.map(|_| speech::queue_position(position, minutes));
-                    let offer = offers_callback.then(|| Prompt::built_in("call-back-offer"));
-                    vec![Action::Play(position.into_iter().flatten().chain(offer).collect())]
-                } else {
-                    let music = (state.playback != Playback::Music).then(|| Action::PlayLoop(vec![music]));
-                    state.playback = Playback::Music;
-                    music.into_iter().chain([Action::SetTimer(announce.unwrap_or(POLL_INTERVAL))]).collect()
-                };
-                actions.extend(decision.into_iter().flat_map(|decision| on_decision(state, decision)));
-                actions
-            }
-            Event::QueueDecision(decision) => on_decision(state, decision),
+            Event::QueueStatus(status) => state.on_status(status, then),
+            Event::QueueDecision(decision) => on_decision(state, decision, then),
             Event::Played | Event::TimerExpired => query(),
             Event::Unanswered(_) => {
                 (state.is_ringing, state.unanswered_offers) =
@@ -281,12 +340,16 @@ impl Kind for QueueStep {
                 vec![Action::Play(vec![Prompt::built_in("call-back-noted")]), Action::Checkpoint]
             }
             // Exit keys are ignored while an agent is ringing.
-            Event::Digit(key) if !state.is_ringing && then.contains_key(&key.to_string()) => {
-                vec![Action::End(key.to_string())]
+            Event::Digit(key) if !state.is_ringing && state.leads_on(&key.to_string(), then) => {
+                state.leave(key.to_string(), then)
             }
             _ => Vec::new(),
         }
     }
+}
+
+fn dial_exit(to: String) -> Action {
+    Action::Dial { to: vec![to], ring: None, is_screened: false, plays_ringback: true }
 }
 
 fn is_key(outcome: &str) -> bool {
@@ -294,7 +357,7 @@ fn is_key(outcome: &str) -> bool {
 }
 
 /// Ignores a duplicate or stale offer.
-fn on_decision(state: &mut StepState, decision: QueueDecision) -> Vec<Action> {
+fn on_decision(state: &mut StepState, decision: QueueDecision, then: &Then) -> Vec<Action> {
     match decision {
         QueueDecision::Offered { number, to, ring }
             if number == state.unanswered_offers && !state.is_ringing =>
@@ -307,7 +370,7 @@ fn on_decision(state: &mut StepState, decision: QueueDecision) -> Vec<Action> {
             query.into_iter().chain([dial]).collect()
         }
         QueueDecision::Offered { .. } => Vec::new(),
-        QueueDecision::Ended(outcome) => vec![Action::End(outcome)],
+        QueueDecision::Ended(outcome) => state.leave(outcome, then),
     }
 }
 
@@ -317,15 +380,38 @@ mod tests {
     use Event::{Digit, Played, Started, TimerExpired, Unanswered};
 
     fn status(position: u32, announce: Option<Span>, decision: Option<QueueDecision>) -> Event {
-        let music = Prompt::built_in("hold-music");
-        Event::QueueStatus(QueueStatus {
-            music,
-            announce,
-            position,
-            minutes: None,
-            offers_callback: false,
-            decision,
-        })
+        Event::QueueStatus(QueueStatus { announce, position, decision, ..QueueStatus::default() })
+    }
+
+    #[test]
+    fn a_next_step_wins_over_the_queues_destination() {
+        let overflow = QueueExits { targets: [("timeout".into(), "101".into())].into() };
+        for (next, ended, expected) in [
+            ("", Some("timeout"), dial_exit("101".into())),
+            ("timeout", Some("full"), dial_exit("101".into())),
+            ("", None, dial_exit("101".into())),
+            ("timeout", Some("timeout"), Action::End("timeout".into())),
+            ("unstaffed", None, Action::End("unstaffed".into())),
+            ("timeout", None, Action::SetTimer(POLL_INTERVAL)),
+        ] {
+            let decision = ended.map(|why: &str| QueueDecision::Ended(why.into()));
+            let status = QueueStatus {
+                decision,
+                is_unstaffed: true,
+                exits: overflow.clone(),
+                ..QueueStatus::default()
+            };
+            let actions = StepState::default().on_status(status, &[(next.into(), "box".into())].into());
+            assert_eq!(actions.last(), Some(&expected), "{next} {ended:?}");
+        }
+    }
+
+    #[test]
+    fn the_message_interrupts_the_music_and_does_not_greet() {
+        let (mut state, message) = (StepState::default(), Prompt::built_in("please-hold"));
+        let status = QueueStatus { message: Some(message.clone()), ..QueueStatus::default() };
+        let played = [(); 3].map(|()| state.on_status(status.clone(), &Then::new()).remove(0));
+        assert_eq!(played, [music(), Action::Play(vec![message]), music()]);
     }
 
     fn offered(number: u32) -> QueueDecision {
@@ -384,15 +470,7 @@ mod tests {
     fn a_callback_request_ends_the_call_and_keeps_the_position() {
         let (wait, then, mut state) = (QueueStep::in_queue("support"), Then::new(), StepState::default());
         let mut take = |event| wait.handle_event(&mut state, event, &then);
-        let music = Prompt::built_in("hold-music");
-        let status = QueueStatus {
-            music,
-            announce: None,
-            position: 2,
-            minutes: None,
-            offers_callback: true,
-            decision: None,
-        };
+        let status = QueueStatus { position: 2, offers_callback: true, ..QueueStatus::default() };
         let say = |prompt| Action::Play(vec![Prompt::built_in(prompt)]);
         take(Started);
         assert_eq!(take(Event::QueueStatus(status.clone())), [say("call-back-offer")]);

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::{Prompt, ResourceRef, Step, graph};
+use tandem_callflow::{Prompt, QueueExits, ResourceRef, Step, graph, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::CounterpartError;
 use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name};
+use crate::ids::TenantId;
+use crate::tables::State;
 
 /// A call flow (IVR, dialplan): a graph of named steps. Each step performs one action and ends with an outcome. The
 /// step's `then` maps outcomes to next steps, and an outcome without a next step ends the call.
@@ -79,6 +81,15 @@ impl Resource for Callflow {
 
     fn features(&self) -> Vec<&'static str> {
         self.steps.values().map(Step::kind).collect()
+    }
+
+    fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
+        let is_new = |step: &Step| step.kind() == "queue" && step.then.contains_key(QueueExits::UNSTAFFED);
+        if crate::queues::legacy::predates_unstaffed(state) && self.steps.values().any(is_new) {
+            let why = reason!(NotApplicable, "can have the outcome `unstaffed` when all nodes are upgraded");
+            return Err(ValidationError::new("steps", why));
+        }
+        Ok(())
     }
 
     fn takes_mailbox(&self, number: &str) -> bool {

@@ -219,7 +219,7 @@ fn put_one(
         let is_own = kind.owner(id) == id && !tenant.is_empty();
         let of = if is_own { format!("{tenant}/") } else { String::new() };
         let is_mailbox = kind == Kind::Extension
-            && matches!(submitted.kind(), Kind::RingGroup | Kind::Number)
+            && matches!(submitted.kind(), Kind::RingGroup | Kind::Number | Kind::Queue)
             && !crate::messaging::legacy::predates_mailboxes(state)
             && submitted.takes_mailbox(&key);
         let noun = if is_mailbox { Kind::SharedMailbox.noun() } else { kind.noun() };

@@ -99,6 +99,7 @@ with_mentions! {
     SharedMailbox of_mailbox,
     Callflow of_callflow,
     RingGroup of_ring_group,
+    Queue of_queue,
     Device of_device,
     KeyProfile of_key_profile,
     ScheduledCall of_scheduled_call,
@@ -131,11 +132,13 @@ impl<'a, T: ResourceTable> Fields<'a, T> {
 
 fn of_extension(extension: &Extension) -> Vec<Mention<'_>> {
     let mut fields = Fields::of(extension);
-    if let Some(Forward { always, busy, no_answer, unreachable, .. }) = extension.forward.as_deref() {
+    for (field, rules) in [("forward", &extension.forward), ("forward_internal", &extension.forward_internal)]
+    {
+        let Some(Forward { always, busy, no_answer, unreachable, .. }) = rules.as_deref() else { continue };
         let all =
             [("always", always), ("busy", busy), ("no_answer", no_answer), ("unreachable", unreachable)];
         for (condition, to) in all.into_iter().filter(|(_, to)| to.as_str() != VOICEMAIL) {
-            fields.add(&format!("forward.{condition}"), Expected::Destination, [to]);
+            fields.add(&format!("{field}.{condition}"), Expected::Destination, [to]);
         }
     }
     for (key, to) in &extension.speed_dials {
@@ -149,6 +152,7 @@ fn of_extension(extension: &Extension) -> Vec<Mention<'_>> {
     );
     fields.add("caller_id", Expected::Identity, [&extension.caller_id]);
     fields.add("refuses", Expected::Identity, &extension.refuses);
+    fields.add("forward_except", Expected::Identity, extension.forward_except.iter().flatten());
     let exempt = extension.calendar.iter().flat_map(|calendar| &calendar.except);
     fields.add("calendar.except", Expected::Identity, exempt);
     fields.found
@@ -187,6 +191,18 @@ fn of_ring_group(group: &RingGroup) -> Vec<Mention<'_>> {
         }
         Some(RingOverflow::Number(number)) => fields.add("overflow", Expected::Destination, [number]),
         _ => {}
+    }
+    fields.found
+}
+
+fn of_queue(queue: &Queue) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(queue);
+    for (field, to) in queue.destinations() {
+        fields.add(field, Expected::Named(Kind::Queue), &to.queue);
+        fields.add(field, Expected::Named(Kind::Conference), &to.room);
+        fields.add(field, Expected::Named(Kind::Callflow), &to.flow);
+        fields.add(field, Expected::Named(Kind::RingGroup), &to.ring_group);
+        fields.add(field, Expected::Destination, &to.number);
     }
     fields.found
 }

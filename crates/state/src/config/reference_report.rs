@@ -98,6 +98,8 @@ impl<'a> ReferenceReport<'a> {
                             | Kind::Number
                             | Kind::Callflow
                             | Kind::RingGroup
+                            | Kind::Queue
+                            | Kind::Conference
                     ) {
                         renumbered.insert(tenant.clone());
                     }

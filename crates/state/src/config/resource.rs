@@ -66,6 +66,7 @@ pub use crate::object_store::ObjectStore;
 pub use crate::phones::{DeniedPhone, KeyProfile, KeyType, PhoneKey, PhoneOverride};
 pub use crate::privacy::retention::Retention;
 pub use crate::push::{PushKeys, PushKind, PushService};
+pub use crate::queues::destinations::QueueDestination;
 pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
 pub use crate::recordings::recording::{
     RecordedGreeting, Recording, RecordingMode, RecordingQuota, StoredAudio,

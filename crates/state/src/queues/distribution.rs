@@ -28,7 +28,9 @@ impl Call {
     /// The state of the `queue` step, if the call flow is at one.
     fn queue_step(&self) -> Option<&QueueStepState> {
         match &self.program.path.last()?.kind {
-            StepKind::Named(StepState::QueueStep(step_state)) => Some(step_state),
+            StepKind::Named(StepState::QueueStep(step_state)) => {
+                step_state.is_in_queue().then_some(step_state)
+            }
             StepKind::Named(_) | StepKind::Dial { .. } => None,
         }
     }
@@ -71,13 +73,7 @@ impl State {
         if let Some(Absence::Paused(why)) = absence {
             check_len("absence", why, DISPLAY_NAME_MAX)?;
         }
-        self.queues.count_available_time(&self.common, tenant, number);
-        let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
-        agent.missed = 0;
-        if agent.absence != *absence {
-            (agent.absence, agent.since) = (absence.clone(), step.now);
-            step.event(Some(tenant), EventKind::Agent(number.to_owned(), absence.clone()));
-        }
+        self.queues.set_absence(&self.common, step, (tenant, number), absence);
         self.distribute_calls(step, tenant);
         Ok(Reply::Done)
     }
@@ -152,10 +148,7 @@ impl State {
             Some(Absence::Paused(_)) => return (AgentState::Paused, since(|agent| agent.since)),
             None => {}
         }
-        let here = self.push.reachable_since(&self.common, &self.registrations, tenant, number);
-        // A phone on the old system may be off or busy, so its agent has been idle for the shortest time.
-        let Some(registered) = here.or_else(|| old_system::trunk_to(self, tenant, number).map(|_| self.time))
-        else {
+        let Some(registered) = reachable_since(self, tenant, number) else {
             return (AgentState::Away, since(|agent| agent.last_served));
         };
         match agent {
@@ -253,7 +246,8 @@ impl Queues {
         let by: Vec<String> =
             to.iter().filter(|agent| !is_blocked(common, calls, call, agent)).cloned().collect();
         queued.stage = QueueStage::Waiting;
-        by.iter().for_each(|agent| self.record_missed_offer(step.now, call.tenant, agent));
+        by.iter()
+            .for_each(|agent| self.record_missed_offer(common, step, (call.tenant, &queued.queue), agent));
         self.emit_queue_event(step, call, &queued, QueueEventKind::Missed(by));
         queued
     }
@@ -501,8 +495,21 @@ impl Common {
     /// Whether the extension is an agent of any queue.
     pub fn is_agent(&self, tenant: TenantId, number: &str) -> bool {
         let own = Reference { kind: Kind::Extension, key: number.to_owned() };
-        self.referring_to(tenant, &own).any(|by| by.kind == Kind::Queue)
+        let mut queues = self.referring_to(tenant, &own).filter(|by| by.kind == Kind::Queue);
+        queues.any(|by| self.find::<Queue>(tenant, &by.key).is_some_and(|queue| queue.has_agent(number)))
     }
+}
+
+/// Since when an agent has had a phone. A mobile with hours does not count, because `apply` knows no time zones.
+pub(super) fn reachable_since(state: &State, tenant: TenantId, number: &str) -> Option<ClusterTime> {
+    let has_mobile = || {
+        state.extension(tenant, number).is_some_and(|own| own.rings_mobile() && own.mobile_hours.is_none())
+    };
+    let here = state.push.reachable_since(&state.common, &state.registrations, tenant, number);
+    // A phone elsewhere may be off or busy, so its agent has been idle for the shortest time.
+    here.or_else(|| {
+        (old_system::trunk_to(state, tenant, number).is_some() || has_mobile()).then_some(state.time)
+    })
 }
 
 /// Whether an answer at this time meets the queue's service level threshold.

@@ -27,6 +27,8 @@ crate::before_version! { 5:
 }
 
 crate::before_version! { 6:
+    /// The `queue` step has no outcome `unstaffed`.
+    pub(crate) fn predates_unstaffed;
     /// An agent whose forward's target talks on in a linked call has left the caller.
     pub(super) fn overlooks_linked_agents;
     /// A consultation that waits in a queue has abandoned it when its transfer is made.

@@ -1,28 +1,59 @@
 //! Decides which agents have missed an offer, and skips them for a while.
 
-use super::{QueueStage, Queued, Queues, legacy};
+use super::{Absence, QueueStage, Queued, Queues, legacy};
 use crate::apply::ApplyStep;
 use crate::calls::{Attempt, Call, Calls, Cause};
-use crate::config::Common;
-use crate::event::QueueEventKind;
-use crate::ids::{ClusterTime, TenantId};
+use crate::config::{Common, Queue};
+use crate::event::{EventKind, QueueEventKind};
+use crate::ids::TenantId;
 use crate::numbers::dialled::e164;
 
 /// How long an agent is skipped after a missed offer. The time doubles with each consecutive miss.
 const MISSED_MS: u64 = 10_000;
 /// The upper limit of that backoff.
 const MISSED_MS_MAX: u64 = 320_000;
+/// The most consecutive misses that are counted.
+pub(super) const MISSES_MAX: u32 = 10;
+/// The reason of a pause after `pause_after_misses`.
+const AUTOMATIC_PAUSE: &str = "missed calls";
 /// How far the clock of a call's owner may lag behind the leader's. The backoff keeps earlier offers further away.
 const CLOCK_LAG_MS: u64 = 1_000;
 
 impl Queues {
-    /// Records a missed offer, and skips the agent for the backoff time.
-    pub(super) fn record_missed_offer(&mut self, now: ClusterTime, tenant: TenantId, number: &str) {
+    /// Records a missed offer, and skips the agent for the backoff time, or pauses the agent if the queue says so.
+    pub(super) fn record_missed_offer(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        (tenant, queue): (TenantId, &str),
+        number: &str,
+    ) {
         let agent = self.agents.entry((tenant, number.to_owned())).or_default();
         let backoff_ms =
             MISSED_MS.checked_shl(agent.missed).map_or(MISSED_MS_MAX, |rest| rest.min(MISSED_MS_MAX));
-        agent.missed = agent.missed.saturating_add(1).min(10);
-        agent.wrap_up_until = agent.wrap_up_until.max(now.plus_ms(backoff_ms));
+        agent.missed = agent.missed.saturating_add(1).min(MISSES_MAX);
+        let limit = common.find::<Queue>(tenant, queue).and_then(|queue| queue.pause_after_misses);
+        if agent.absence.is_some() || limit.is_none_or(|limit| agent.missed < limit) {
+            return agent.wrap_up_until = agent.wrap_up_until.max(step.now.plus_ms(backoff_ms));
+        }
+        self.set_absence(common, step, (tenant, number), &Some(Absence::Paused(AUTOMATIC_PAUSE.to_owned())));
+    }
+
+    /// Pauses an agent, or logs the agent out or in. Each of these forgets the misses.
+    pub(super) fn set_absence(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        (tenant, number): (TenantId, &str),
+        absence: &Option<Absence>,
+    ) {
+        self.count_available_time(common, tenant, number);
+        let agent = self.agents.entry((tenant, number.to_owned())).or_default();
+        agent.missed = 0;
+        if agent.absence != *absence {
+            (agent.absence, agent.since) = (absence.clone(), step.now);
+            step.event(Some(tenant), EventKind::Agent(number.to_owned(), absence.clone()));
+        }
     }
 
     /// Records a miss for the agents who rejected an offer that went on ringing for others, when that offer ends.
@@ -40,7 +71,9 @@ impl Queues {
         let by: Vec<String> =
             to.iter().filter(|agent| self.has_rejected(common, call, agent)).cloned().collect();
         if !by.is_empty() {
-            by.iter().for_each(|agent| self.record_missed_offer(step.now, call.tenant, agent));
+            by.iter().for_each(|agent| {
+                self.record_missed_offer(common, step, (call.tenant, &queued.queue), agent)
+            });
             self.emit_queue_event(step, call, queued, QueueEventKind::Missed(by));
         }
     }

@@ -1,6 +1,6 @@
 //! The queue resource (ACD): agents, ring strategy, wrap-up, announcements and callbacks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -8,9 +8,12 @@ use tandem_callflow::{Prompt, QueueStep, Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use super::destinations::QueueDestination;
+use super::misses::MISSES_MAX;
 use crate::calls::Party;
 use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name};
 use crate::emergency::location::complete_name;
+use crate::emergency::numbers::check_not_emergency;
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -102,6 +105,39 @@ pub struct Queue {
     #[n(112, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub priority: Option<u32>,
+    /// Overflow. Where a caller goes after `longest_wait`, unless the call flow has a next step. It is also the default
+    /// of `full`, `unstaffed` and `exit`. Example: `{"mailbox":"101"}`.
+    #[n(170, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overflow: Option<Box<QueueDestination>>,
+    /// When full. Where a caller goes who finds all `places` taken. Example: `{"mailbox":"101"}`.
+    #[n(171, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub full: Option<Box<QueueDestination>>,
+    /// When unstaffed. Where a caller goes at once if no agent is logged in. Example: `{"extension":"101"}`.
+    #[n(172, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unstaffed: Option<Box<QueueDestination>>,
+    /// Exit key. The digit, `*` or `#` with which a waiting caller leaves for `exit`. If omitted, an existing queue
+    /// keeps its key; an empty string removes it. Example: `"0"`.
+    #[n(173, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exit_key: Option<String>,
+    /// Exit destination. Where a caller goes who presses `exit_key`. Example: `{"mailbox":"101"}`.
+    #[n(174, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exit: Option<Box<QueueDestination>>,
+    /// Periodic message. The prompt that interrupts the music at the interval `announce`, or else every 30 s. If
+    /// omitted, an existing queue keeps its message; an empty string removes it. Example: `"please-hold"`.
+    #[n(175, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub message: Option<Prompt>,
+    /// Automatic pause. An agent who misses this many calls in a row, up to 10, is paused. If omitted, an existing
+    /// queue keeps its setting; 0 switches it off. Example: `3`.
+    #[n(176, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pause_after_misses: Option<u32>,
 }
 
 /// How a queue selects among its available agents.
@@ -224,6 +260,13 @@ impl Default for Queue {
             caller_name_prefix: None,
             alert_info: None,
             priority: None,
+            overflow: None,
+            full: None,
+            unstaffed: None,
+            exit_key: None,
+            exit: None,
+            message: None,
+            pause_after_misses: None,
         }
     }
 }
@@ -272,6 +315,12 @@ impl Resource for Queue {
         );
         complete_name(&mut self.alert_info, former.and_then(|former| former.alert_info.as_ref()));
         self.priority = self.priority.or_else(|| former?.priority).filter(|priority| *priority > 0);
+        self.complete_destinations(former.unwrap_or(&Queue::default()));
+        complete_name(&mut self.exit_key, former.and_then(|former| former.exit_key.as_ref()));
+        self.message =
+            self.message.take().or_else(|| former?.message.clone()).filter(|one| !one.name().is_empty());
+        self.pause_after_misses =
+            self.pause_after_misses.or_else(|| former?.pause_after_misses).filter(|count| *count > 0);
         crate::names::complete(
             &mut self.display_name,
             former.and_then(|former| former.display_name.as_ref()),
@@ -302,6 +351,13 @@ impl Resource for Queue {
             let why = reason!(OutOfRange, "must be 0 to {}", QueueStep::PRIORITY_MAX);
             return Err(ValidationError::new("priority", why));
         }
+        self.check_destinations()?;
+        if self.pause_after_misses > Some(MISSES_MAX) {
+            return Err(ValidationError::new(
+                "pause_after_misses",
+                reason!(OutOfRange, "must be 0 to {MISSES_MAX}"),
+            ));
+        }
         if self.agents.len() > AGENTS_MAX {
             return Err(ValidationError::new("agents", reason!(BadList, "are more than {AGENTS_MAX}")));
         }
@@ -321,13 +377,29 @@ impl Resource for Queue {
         }
     }
 
+    fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
+        let mut numbers = self.destinations().filter_map(|(field, to)| Some((field, to.number.as_ref()?)));
+        numbers.try_for_each(|(field, number)| check_not_emergency(state, tenant, field, number))
+    }
+
+    fn takes_mailbox(&self, number: &str) -> bool {
+        self.destinations().any(|(_, to)| to.mailbox.as_deref() == Some(number))
+            && self.destinations().all(|(_, to)| to.extension.as_deref() != Some(number))
+            && !self.has_agent(number)
+    }
+
+    /// Queues, groups and call flows can lead to each other, so a destination only mentions them.
     fn refers_to(&self) -> Vec<Reference> {
-        let agents = self.agents.iter().map(|agent| (Kind::Extension, agent.extension.clone()));
-        let music = match &self.music {
-            Prompt::Uploaded(name) => Some((Kind::Object, name.clone())),
+        let others = self.destinations().filter_map(|(_, to)| to.mailbox.as_ref().or(to.extension.as_ref()));
+        let others: BTreeSet<&String> = others.filter(|number| !self.has_agent(number)).collect();
+        let numbers = self.agents.iter().map(|agent| &agent.extension).chain(others);
+        let message = self.message.as_ref().filter(|message| **message != self.music);
+        let prompts = [&self.music].into_iter().chain(message).filter_map(|prompt| match prompt {
+            Prompt::Uploaded(name) => Some((Kind::Object, name)),
             Prompt::Shipped(_) => None,
-        };
-        agents.chain(music).map(|(kind, key)| Reference { kind, key }).collect()
+        });
+        let all = numbers.map(|number| (Kind::Extension, number)).chain(prompts);
+        all.map(|(kind, key)| Reference { kind, key: key.clone() }).collect()
     }
 }
 

@@ -146,7 +146,7 @@ pub enum RingOverflow {
 
 impl RingOverflow {
     /// The target as a call dials it.
-    pub(super) fn target(&self) -> String {
+    pub(crate) fn target(&self) -> String {
         let (prefix, key) = match self {
             RingOverflow::Mailbox(number) => (VOICEMAIL_TARGET, number),
             RingOverflow::Queue(name) => (QUEUE_TARGET, name),

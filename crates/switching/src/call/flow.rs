@@ -90,7 +90,7 @@ struct FlowState {
     /// The step has set a ring time for the current dial.
     has_ring_time: bool,
     /// A queue event that arrived before the caller was answered.
-    pending_queue_event: Option<QueueDecision>,
+    pending_queue_event: Option<(String, QueueDecision)>,
     /// The caller's membership of a conference.
     participant: Option<ConferenceMembership>,
     /// Set while a fax is in progress.

@@ -116,7 +116,7 @@ pub enum Input {
     /// The caller's queue status for [`Request::QueueStatus`]; `None` if the queue has been deleted.
     QueueStatus(Option<QueueStatus>),
     /// An update from the replicated state about the caller's turn in the queue.
-    QueueEvent(QueueDecision),
+    QueueEvent(String, QueueDecision),
     /// An event for the current call flow step: the result of an action, or a change in the replicated state.
     FlowEvent(Event),
     /// A committed change to the call recording.

@@ -29,7 +29,7 @@ pub enum Order {
     /// Drop these calls, which have moved to another node or were ended without this one. One entry may have thousands.
     DropCalls(Vec<CallId>),
     /// Pass a queue event to this call.
-    QueueEvent(CallId, QueueDecision),
+    QueueEvent(CallId, String, QueueDecision),
     /// Pass an event to this call's call flow.
     FlowEvent(CallId, Event),
     /// Start, change or stop the monitoring of this call.
@@ -64,7 +64,7 @@ impl Order {
     /// The call and the input, if this order only passes an event on to a call.
     pub fn into_input(self) -> Option<(CallId, Input)> {
         match self {
-            Order::QueueEvent(call, turn) => Some((call, Input::QueueEvent(turn))),
+            Order::QueueEvent(call, queue, turn) => Some((call, Input::QueueEvent(queue, turn))),
             Order::FlowEvent(call, event) => Some((call, Input::FlowEvent(event))),
             Order::ConferenceHost(call, at) => Some((call, Input::ConferenceHost { at })),
             Order::Recording(call, what) => Some((call, Input::RecordingDecision(what))),
@@ -331,7 +331,7 @@ fn gather_conference(ctx: &NodeContext<'_>, call: CallId) -> impl Iterator<Item 
 fn queue_order(node: NodeId, event: &EventKind) -> Option<Order> {
     let EventKind::Queue(news) = event else { return None };
     let turn = queue::queue_input(news).filter(|_| news.call.node == node)?;
-    Some(Order::QueueEvent(news.call.id, turn))
+    Some(Order::QueueEvent(news.call.id, news.queue.clone(), turn))
 }
 
 fn gained_call(node: NodeId, event: &EventKind) -> Option<Order> {

@@ -37,6 +37,9 @@ pub(crate) fn queue_status(
         position,
         minutes: minutes(state, tenant, settings, position),
         offers_callback: settings.calls_back && can_call_back(ctx, (tenant, call), parties),
+        message: settings.message.clone(),
+        is_unstaffed: settings.is_unstaffed(state, tenant),
+        exits: settings.exits(),
         decision: match own {
             Some(own) => queue_event_of(own, settings.ring),
             // The caller has not joined the queue yet, and can be rejected without being answered.

@@ -75,6 +75,11 @@ impl FlowRunner {
                 (running.wake_ms, running.confirming) = (None, Vec::new());
                 running.overflows.note(group);
             }
+            Action::LeaveQueue { queue, outcome, .. } => {
+                // The agents' failures must not choose a mailbox's greeting.
+                (running.wake_ms, running.cause, running.needs_checkpoint) = (None, None, true);
+                running.overflows.note_queue(&queue, &outcome);
+            }
             Action::StopRinging => legs.end_ring_time(now.steady_ms),
             Action::ChangeSetting(setting) => {
                 legs.emit(Request::ChangeSetting { setting, extension: legs.caller_extension() })

@@ -34,7 +34,7 @@ impl FlowPosition {
         }
         decisions.extend(actions.contains(&Action::Checkpoint).then(|| self.received_fax()).flatten());
         decisions.extend(actions.iter().filter_map(mailbox_login));
-        decisions.extend(actions.iter().flat_map(in_ring_group));
+        decisions.extend(actions.iter().flat_map(in_group_or_queue));
         decisions
             .extend(actions.iter().filter(|_| !is_start).find_map(|action| self.chosen_extension(action)));
         if let StepState::QueueStep(queued) = self.progress.step_state()
@@ -82,8 +82,8 @@ fn mailbox_login(action: &Action) -> Option<Decision> {
     (!mailbox.is_empty()).then(|| Decision::by(DecisionKind::Mailbox, mailbox).with_result("login"))
 }
 
-/// A call's arrival at a ring group, the members that it passes over, and its overflow.
-fn in_ring_group(action: &Action) -> Vec<Decision> {
+/// A call's arrival at a ring group, the members that it passes over, and the overflow of a group or a queue.
+fn in_group_or_queue(action: &Action) -> Vec<Decision> {
     match action {
         Action::RequestTurn(request) if request.cursor.passed == 0 => {
             vec![Decision::at(DecisionKind::RingGroup, &request.group)]
@@ -94,6 +94,9 @@ fn in_ring_group(action: &Action) -> Vec<Decision> {
             .collect(),
         Action::Overflow { group, to } => {
             vec![Decision::at(DecisionKind::RingGroup, group).with_target(to).with_result("overflow")]
+        }
+        Action::LeaveQueue { queue, outcome, to } => {
+            vec![Decision::at(DecisionKind::Queue, queue).with_target(to).with_result(outcome)]
         }
         _ => Vec::new(),
     }

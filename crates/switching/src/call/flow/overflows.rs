@@ -1,15 +1,28 @@
-//! Ends loops of ring groups. A group overflows a call only once, as an extension forwards it only once.
+//! Ends loops of ring groups and queues. Each overflows a call only once, as an extension forwards it only once.
 
-use tandem_callflow::Event;
+use tandem_callflow::{Event, QueueStatus};
+use tandem_state::calls::QUEUE_TARGET;
 
-/// The ring groups that have overflowed a call since its caller last pressed a key. It is not replicated, so a loop
-/// has one more round after a takeover.
+/// The groups and queues that have overflowed a call since its caller last pressed a key. It is not replicated, so a
+/// loop has one more round after a takeover.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Overflows(Vec<String>);
 
 impl Overflows {
     pub(super) fn note(&mut self, group: String) {
         self.0.push(group);
+    }
+
+    /// A caller who has left by a key is in no loop.
+    pub(super) fn note_queue(&mut self, queue: &str, outcome: &str) {
+        self.0.extend((!is_key(outcome)).then(|| format!("{QUEUE_TARGET}{queue}")));
+    }
+
+    /// Leaves a queue only its exit key, if it has overflowed the call before.
+    pub(super) fn end_queue_loop(&self, queue: &str, status: &mut QueueStatus) {
+        if self.0.iter().any(|one| one.strip_prefix(QUEUE_TARGET) == Some(queue)) {
+            status.exits.targets.retain(|outcome, _| is_key(outcome));
+        }
     }
 
     /// A caller who presses a key is in no loop.
@@ -25,6 +38,10 @@ impl Overflows {
             turn.overflow = None;
         }
     }
+}
+
+fn is_key(outcome: &str) -> bool {
+    outcome.len() == 1
 }
 
 #[cfg(test)]

@@ -427,12 +427,7 @@ impl FlowPosition {
     pub(in crate::call) fn step_forwarding(&self) -> Forwarding {
         // A parked caller stays parked if the recall is not answered.
         let step = self.flow.steps.get(self.progress.step()).filter(|_| self.flow.name != PARKED);
-        let of_group = self.dial_state().and_then(|state| state.group_forwarding());
-        of_group.or(step.map(Step::forwarding)).unwrap_or_default()
-    }
-
-    pub(in crate::call) fn is_at_queue(&self) -> bool {
-        matches!(self.progress.step_state(), tandem_callflow::StepState::QueueStep(_))
+        self.present_forwarding().or(step.map(Step::forwarding)).unwrap_or_default()
     }
 
     /// A built-in flow with one step.

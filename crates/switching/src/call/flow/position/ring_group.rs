@@ -1,6 +1,6 @@
 //! The built-in flow of a ring group, and a position's place in a group or a queue.
 
-use tandem_callflow::{Dial, DialStepState, ResourceRef, StepState};
+use tandem_callflow::{Dial, DialStepState, Forwarding, ResourceRef, StepState};
 
 use super::FlowPosition;
 
@@ -34,8 +34,22 @@ impl FlowPosition {
     /// The queue of the current step, and the caller's priority in it.
     pub(crate) fn current_queue(&self) -> Option<(&str, u32)> {
         match self.progress.step_state() {
-            StepState::QueueStep(state) => Some((state.queue.as_str(), state.priority)),
+            StepState::QueueStep(state) if state.is_in_queue() => {
+                Some((state.queue.as_str(), state.priority))
+            }
             _ => None,
+        }
+    }
+
+    pub(in crate::call) fn is_at_queue(&self) -> bool {
+        self.current_queue().is_some()
+    }
+
+    /// How far a group or a queue follows forwards at present, if that differs from its step's settings.
+    pub(super) fn present_forwarding(&self) -> Option<Forwarding> {
+        match self.progress.step_state() {
+            StepState::QueueStep(state) if !state.is_in_queue() => Some(Forwarding::Full),
+            _ => self.dial_state()?.group_forwarding(),
         }
     }
 

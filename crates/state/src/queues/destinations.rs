@@ -1,0 +1,139 @@
+//! Where a queue sends the callers whom no agent takes.
+
+use serde::{Deserialize, Serialize};
+use tandem_callflow::{QueueExits, reason};
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use super::Absence;
+use crate::config::{Queue, RingOverflow, ValidationError, check_e164, check_name};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// A destination of a queue's callers. It has one of the following keys. If it is omitted, an existing queue keeps its
+/// destination; an empty object removes it.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct QueueDestination {
+    /// Mailbox. The number of a shared mailbox, or of an extension whose mailbox takes a message. Example: `"101"`.
+    #[n(1)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mailbox: Option<String>,
+    /// Extension. The number of an extension. Example: `"101"`.
+    #[n(2)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub extension: Option<String>,
+    /// Queue. The name of another queue. Example: `"sales"`.
+    #[n(3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub queue: Option<String>,
+    /// Conference room. The name of a conference room. Example: `"board"`.
+    #[n(4)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub room: Option<String>,
+    /// Call flow. The name of a call flow. Example: `"front-desk"`.
+    #[n(5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub flow: Option<String>,
+    /// Ring group. The name of a ring group. Example: `"sales"`.
+    #[n(6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ring_group: Option<String>,
+    /// PSTN number. In E.164 form with `+`. Example: `"+442079460000"`.
+    #[n(7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub number: Option<String>,
+}
+
+impl QueueDestination {
+    fn choices(&self) -> impl Iterator<Item = RingOverflow> {
+        let QueueDestination { mailbox, extension, queue, room, flow, ring_group, number } = self.clone();
+        let all = [
+            mailbox.map(RingOverflow::Mailbox),
+            extension.map(RingOverflow::Extension),
+            queue.map(RingOverflow::Queue),
+            room.map(RingOverflow::Room),
+            flow.map(RingOverflow::Flow),
+            ring_group.map(RingOverflow::RingGroup),
+            number.map(RingOverflow::Number),
+        ];
+        all.into_iter().flatten()
+    }
+
+    /// The target as a call dials it.
+    pub(super) fn target(&self) -> Option<String> {
+        Some(self.choices().next()?.target())
+    }
+
+    fn check(&self, field: &'static str, queue: &str) -> Result<(), ValidationError> {
+        if self.choices().count() > 1 {
+            return Err(ValidationError::new(
+                field,
+                reason!(NotApplicable, "must name only one destination"),
+            ));
+        }
+        if self.queue.as_deref() == Some(queue) {
+            return Err(ValidationError::new(field, reason!(Loop, "leads to the queue itself")));
+        }
+        self.number.iter().try_for_each(|number| check_e164(field, number))?;
+        let names = [&self.queue, &self.room, &self.flow, &self.ring_group];
+        names.into_iter().flatten().try_for_each(|name| check_name(field, name))
+    }
+}
+
+impl Queue {
+    /// Each destination with its field.
+    pub(crate) fn destinations(&self) -> impl Iterator<Item = (&'static str, &QueueDestination)> {
+        let all = [
+            ("overflow", &self.overflow),
+            ("full", &self.full),
+            ("unstaffed", &self.unstaffed),
+            ("exit", &self.exit),
+        ];
+        all.into_iter().filter_map(|(field, to)| Some((field, to.as_deref()?)))
+    }
+
+    pub fn exits(&self) -> QueueExits {
+        let key = self.exit_key.as_deref().map(|key| (key, self.exit.as_ref().or(self.overflow.as_ref())));
+        let all = [
+            (QueueExits::TIMEOUT, self.overflow.as_ref()),
+            (QueueExits::FULL, self.full.as_ref()),
+            (QueueExits::UNSTAFFED, self.unstaffed.as_ref()),
+        ];
+        let targets =
+            all.into_iter().chain(key).filter_map(|(outcome, to)| Some((outcome.to_owned(), to?.target()?)));
+        QueueExits { targets: targets.collect() }
+    }
+
+    /// Whether each agent is logged out or has no phone. A paused agent will be back.
+    pub fn is_unstaffed(&self, state: &State, tenant: TenantId) -> bool {
+        self.agents.iter().all(|agent| {
+            let status = state.queues.agents.get(&(tenant, agent.extension.clone()));
+            status.is_some_and(|status| status.absence == Some(Absence::LoggedOut))
+                || super::distribution::reachable_since(state, tenant, &agent.extension).is_none()
+        })
+    }
+
+    pub(super) fn complete_destinations(&mut self, former: &Queue) {
+        let Queue { overflow, full, unstaffed, exit, .. } = self;
+        let kept = [&former.overflow, &former.full, &former.unstaffed, &former.exit];
+        for (own, kept) in [overflow, full, unstaffed, exit].into_iter().zip(kept) {
+            *own = own.take().or_else(|| kept.clone()).filter(|to| to.target().is_some());
+        }
+    }
+
+    pub(super) fn check_destinations(&self) -> Result<(), ValidationError> {
+        self.destinations().try_for_each(|(field, to)| to.check(field, &self.name))?;
+        let why = match self.exit_key.as_deref().map(str::as_bytes) {
+            None if self.exit.is_some() => reason!(Required, "is needed for `exit`"),
+            None => return Ok(()),
+            Some(b"1") if self.calls_back => reason!(Duplicate, "must not be 1, which requests a callback"),
+            Some([b'0'..=b'9' | b'*' | b'#']) if self.exit.is_some() || self.overflow.is_some() => {
+                return Ok(());
+            }
+            Some([b'0'..=b'9' | b'*' | b'#']) => reason!(Required, "needs an `exit` or an `overflow`"),
+            Some(_) => reason!(BadFormat, "must be one digit, * or #"),
+        };
+        Err(ValidationError::new("exit_key", why))
+    }
+}
