@@ -71,8 +71,11 @@ const TIMES: [(&str, &[&str]); 2] = [
 
 /// Each field of the open version whose example is a phone number, by what happens if that number does not exist.
 const NUMBERS: [(&str, &[&str]); 3] = [
-    ("`refers_to` returns it, so it exists", &[]),
-    ("there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`", &[]),
+    ("`refers_to` returns it, so it exists", &["QueueDestination.mailbox", "QueueDestination.extension"]),
+    (
+        "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",
+        &["QueueDestination.number", "Extension.forward_except"],
+    ),
     ("no call looks it up", &["StreetParts.house_number", "DialRules.service_numbers"]),
 ];
 

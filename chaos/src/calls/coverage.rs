@@ -20,7 +20,7 @@ const SITUATIONS: &[&str] = &[
 ];
 
 /// The settings and actions that only the rules of `owed` use.
-const WITHOUT_MODEL: &[&str] = &["one-line", "handover"];
+const WITHOUT_MODEL: &[&str] = &["one-line", "handover", "ring-mobile", "queue-overflow"];
 
 /// The names of all features. A setting counts for a call only if it has a bearing on it.
 pub fn features() -> impl Iterator<Item = &'static str> + Clone {

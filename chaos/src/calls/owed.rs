@@ -2,6 +2,8 @@
 //! looks only at the phones.
 
 mod generated;
+mod queues;
+mod reach;
 mod records;
 
 use std::collections::BTreeSet;
@@ -59,6 +61,11 @@ const TARGETS: &[(&str, &str)] = &[
     ("one-line 102", "121"),
     ("greeting 111, in-turn 111, one-call 102", "111"),
     ("greeting 211, one-call 202", "+211"),
+    ("ring-mobile 102", "102"),
+    ("ring-mobile 102, offline 102", "102"),
+    ("ring-mobile 102, offline 102", "121"),
+    ("ring-mobile 102, offline 102, offline 103", "111"),
+    ("offline 103, queue-overflow 122 102", "122"),
 ];
 
 /// How a call ends for its caller.
@@ -83,6 +90,21 @@ impl Office {
         let transcript = settings.replace(", ", "\n") + "\n";
         let simulation = Simulation::new(&transcript.parse::<Scenario>().unwrap().setup, Mutant::None);
         Office { simulation, seen: Observation::default(), transcript, answers: true }
+    }
+
+    /// Replaces entries in one of the first tenant's lists.
+    fn having(mut self, list: &str, entries: serde_json::Value) -> Office {
+        self.transcript += &format!("# {entries}\n");
+        self.simulation.configure(serde_json::json!({"tenants": [{"name": "acme", list: entries}]}));
+        self
+    }
+
+    /// Takes the steps, and returns the parties whose phones then ring.
+    fn ringing_after(&mut self, steps: &str) -> String {
+        steps.split(", ").for_each(|step| self.take(step));
+        assert_eq!([&self.seen.errors[..], &self.seen.unexplained].concat(), [""; 0], "{}", self.transcript);
+        let ringing = Party::all().into_iter().filter(|one| self.has(*one, LineState::Ringing));
+        Vec::from_iter(ringing.map(|one| one.to_string())).join(" ")
     }
 
     fn take(&mut self, line: &str) {

@@ -159,6 +159,9 @@ lines! {
         "defaults" Defaults { tenant: Tenant },
         /// The phone itself responds to a second call with 486.
         "one-line" OneLine { of: Party },
+        "ring-mobile" RingMobile { of: Number },
+        /// The queue's `overflow`: an extension, a mailbox, a queue or a number. Its exit key 0 leads there too.
+        "queue-overflow" QueueOverflow { queue: Number, to: Target },
     }
 }
 

@@ -6,6 +6,7 @@
 mod accounting;
 mod adding_people;
 mod backups;
+mod call_handling;
 mod certificates;
 mod changes;
 mod chat;

@@ -34,6 +34,7 @@ async fn support_repairs_settings_but_sends_nothing_out_of_the_tenant() {
         (ANN, json!({"email": "sam@provider.example"}), 403),
         (ANN, json!({"mobile": "+447700900999"}), 403),
         (ANN, json!({"calls": 50}), 403),
+        (ANN, json!({"forward_internal": {"always": "07700900999"}}), 403),
         (group, json!({"members": [{"to": "102"}]}), 200),
         (group, json!({"overflow": {"number": "+447700900999"}}), 403),
     ] {
@@ -97,5 +98,18 @@ async fn viewing_as_a_user_shows_what_both_may_see_and_is_audited() {
         node.send("POST", "/v1/tenants/acme/tokens", &admin, json!({"role": "billing"})).await.status,
         403
     );
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_search_of_support_finds_a_tenants_users_and_not_the_providers() {
+    let (node, support) = office().await;
+    let colleague = json!({"email": "ann@provider.example", "name": "Ann", "role": "viewer"});
+    let created = node.send("PUT", "/v1/users/ann@provider.example", &node.operator, colleague).await;
+    assert_eq!(created.status, 201, "{}", created.text);
+    for (token, finds_colleague) in [(&node.operator, true), (&support, false)] {
+        let found = node.request("GET", "/v1/search?q=ann", token, None, &[]).await.text;
+        assert_eq!([found.contains("ann@acme"), found.contains("ann@provider")], [true, finds_colleague]);
+    }
     node.stop().await;
 }

@@ -158,6 +158,31 @@ fn a_program_controls_a_call_at_every_node_and_hands_it_over_to_a_mobile_and_bac
     assert_eq!(["call.transfer_failed", "call.transferred"].map(count), [1, 2], "{names:?}");
 }
 
+#[test]
+fn an_unstaffed_queue_overflows_to_a_mobile_that_transfers_as_its_extension() {
+    let (demo, mut config) = (Demo::start(), config());
+    let acme = &mut config["tenants"][0];
+    acme["extensions"][0]["ring_mobile"] = true.into();
+    acme["queues"] = json!([{"name": "night", "unstaffed": {"extension": "102"}}]);
+    acme["numbers"] = json!([{"number": "709", "to": {"queue": "night"}}]);
+    let pstn = add_carrier(&demo, config);
+    let [mut ann, cat] =
+        ["101", "103"].map(|number| Phone::registered(&demo, &demo.account_of("acme", number), 1));
+    demo.await_applied();
+
+    let mut placed = ann.call("709");
+    let mut mobile = Talking::answer(pstn);
+    mobile.press("1");
+    ann.expect(&mut placed, 200);
+    let id = demo.items(1, "/v1/calls")[0]["id"].as_str().expect("a call ID").to_owned();
+    let call = Controlled { demo: &demo, id };
+    call.await_leg(2, "102", |leg| leg["at_mobile"] == true);
+    mobile.press("*2103#");
+    let _cat = Talking::answer(cat);
+    mobile.await_bye();
+    call.await_leg(3, "103", |leg| !leg.is_null());
+}
+
 /// Each node takes part, so at least two orders go to another node.
 fn holds_and_mutes(call: &Controlled<'_>) {
     call.refuses("hold", &Value::Null, (422, "name the party"));

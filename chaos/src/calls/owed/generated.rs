@@ -30,7 +30,7 @@ fn amid_scenarios(rule: impl Fn(&mut Office, &Setup, &Model, &str) -> Result<boo
 }
 
 impl Office {
-    fn talk(&self, one: Party, other: Party) -> bool {
+    pub(super) fn talk(&self, one: Party, other: Party) -> bool {
         self.seen.hears.contains(&(one, other)) && self.seen.hears.contains(&(other, one))
     }
 }

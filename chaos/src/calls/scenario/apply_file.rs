@@ -89,6 +89,7 @@ impl Setup {
             "password": password_of(of),
             "group": "all",
             "mobile": Party::Mobile(of).number(),
+            "ring_mobile": self.has(&Setting::RingMobile { of }).then_some(true),
             "forward": (!forward.is_empty()).then_some(forward),
             "do_not_disturb": self.has(&Setting::Dnd { of }),
             "one_call": self.has(&Setting::OneCall { of }),
@@ -99,8 +100,19 @@ impl Setup {
     }
 
     fn queue(&self, queue: Number) -> Value {
+        let overflow = self.0.iter().find_map(|setting| match setting {
+            Setting::QueueOverflow { queue: own, to } if *own == queue => Some(match *to {
+                Target::Internal(next) if kind_of(next) == Kind::Queue => json!({"queue": name(next)}),
+                Target::Internal(of) => json!({"extension": of.to_string()}),
+                Target::Voicemail(of) => json!({"mailbox": of.to_string()}),
+                to => json!({"number": to.dialled()}),
+            }),
+            _ => None,
+        });
         json!({
             "name": name(queue),
+            "exit_key": overflow.is_some().then_some("0"),
+            "overflow": overflow,
             "agents": self.members(queue).iter().map(Number::to_string).collect::<Vec<_>>(),
             "strategy": if self.has(&Setting::RingAll { queue }) { "ring_all" } else { "longest_idle" },
             "ring": format!("{AGENT_RING_S}s"),

@@ -137,7 +137,7 @@ impl Simulation {
         }
     }
 
-    pub(super) fn configure(&mut self, file: serde_json::Value) {
+    pub(in crate::calls) fn configure(&mut self, file: serde_json::Value) {
         let file: ApplyFile = serde_json::from_value(file).expect("the apply file is valid");
         let changes =
             diff::plan(&file, &self.state, false, &Passwords).expect("the apply file is valid").changes;

@@ -11,7 +11,8 @@ use tandem_state::commerce::Action;
 use tandem_state::commerce::bank::{BankAction, BankCredit, NewTransfer};
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{
-    ConfigChange, Extension, Kind, Location, Number, NumberTarget, Secret, Tenant, Trunk, User, UserRole,
+    ConfigChange, Extension, Kind, Location, Number, NumberTarget, Queue, Secret, Tenant, Trunk, User,
+    UserRole,
 };
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
 use tandem_state::survival::{EndedCall, Serial, SurvivalAction};
@@ -127,6 +128,20 @@ fn changes() -> Command {
     Command::ConfigureIf(Box::new(ConditionalChanges { phone: "101".into(), ..wanted }))
 }
 
+fn call_handling() -> Command {
+    let mut first = State::default();
+    first.apply(1, &genesis());
+    let reach = json!({"number": "150", "mobile": "+447700900150", "ring_mobile": true,
+        "mobile_hours": ["Mon 09:00-17:00"], "forward_except": ["101"], "forward_internal": {"busy": "101"}});
+    let secret = first.extension(TenantId(1), "101").unwrap().secret.clone();
+    let boss = Extension { secret, ..serde_json::from_value(reach).unwrap() };
+    let queue = json!({"name": "desk", "overflow": {"mailbox": "101"}, "full": {"flow": "busy"},
+        "unstaffed": {"extension": "150"}, "exit_key": "0", "exit": {"number": "+442079460000"},
+        "message": "please-hold", "pause_after_misses": 3});
+    let queue: Queue = serde_json::from_value(queue).unwrap();
+    Command::Configure { changes: vec![ConfigChange::put("acme", boss), ConfigChange::put("acme", queue)] }
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
@@ -137,6 +152,6 @@ pub(crate) fn entries() -> Vec<Batch> {
         .chain(survival())
         .chain([map.into()])
         .chain(books())
-        .chain([changes()]);
+        .chain([changes(), call_handling()]);
     [genesis(), at(2_000, raise())].into_iter().chain(commands.zip(7..).map(one)).collect()
 }

@@ -1,0 +1,77 @@
+//! A queue's own destinations, and its automatic pause.
+
+use serde_json::{Value, json};
+
+use super::*;
+use crate::calls::system::AgentState;
+
+const CALLER: Party = Party::Pstn(1);
+
+/// The queue 121 has the agent 102 and these fields.
+fn office(settings: &str, mut queue: Value) -> Office {
+    (queue["name"], queue["agents"]) = ("n121".into(), json!(["102"]));
+    Office::with(settings).having("queues", json!([queue]))
+}
+
+#[test]
+fn each_end_of_a_wait_has_its_destination_also_after_a_takeover() {
+    let own = json!({"extension": "103"});
+    let cases = [
+        ("offline 102", json!({}), "dial p1 +121", "104"),
+        ("offline 102", json!({"unstaffed": own}), "dial p1 +121", "103"),
+        ("", json!({"unstaffed": own}), "toggle 102 46, dial p1 +121", "103"),
+        ("", json!({"announce": "10s"}), "toggle 102 45, dial p1 +121, toggle 102 46, wait 0, wait 0", "104"),
+        ("dnd 102", json!({"longest_wait": "5s", "unstaffed": own}), "dial p1 +121, wait 0", "104"),
+        ("dnd 102", json!({"places": 0}), "dial p1 +121", "104"),
+        ("dnd 102", json!({"places": 0, "full": own}), "dial p1 +121", "103"),
+        ("dnd 102", json!({"places": 0, "full": {"queue": "n122"}}), "dial p1 +121", "103"),
+        (
+            "dnd 102, menu-key 131 121",
+            json!({"places": 0, "full": {"queue": "n122"}}),
+            "dial p1 +131, press p1 1",
+            "103",
+        ),
+        ("dnd 102", json!({"exit_key": "0"}), "dial p1 +121, press p1 5, press p1 0", "104"),
+        ("dnd 102", json!({"exit_key": "0", "exit": own}), "dial p1 +121, press p1 0", "103"),
+        ("offline 102, forward 104 always 103", json!({}), "dial p1 +121", "103"),
+        ("offline 102", json!({"unstaffed": {"number": Party::Pstn(2).number()}}), "dial p1 +121", "p2"),
+    ];
+    let mut wrong = Vec::new();
+    for (settings, mut queue, steps, taker) in cases {
+        queue["overflow"] = json!({"extension": "104"});
+        for fault in ["", " & kill 1 900", " & drain 1 900"] {
+            let mut office = office(settings, queue.clone());
+            let ringing = office.ringing_after(&format!("{steps}{fault}"));
+            let (talks, stats) =
+                (office.answered(CALLER).talks_with.len(), office.simulation.queue_stats(121));
+            if (ringing.as_str(), talks, stats.offered, stats.left, stats.answered) != (taker, 1, 1, 1, 0) {
+                wrong.push(format!("# {ringing} rang, {talks} talk, {stats:?}\n{}", office.transcript));
+            }
+        }
+    }
+    assert_none(&wrong);
+}
+
+#[test]
+fn an_unstaffed_queue_takes_a_message() {
+    let mut office = Office::with("offline 102, queue-overflow 121 vm190");
+    office.ringing_after("dial p1 +121, wait 0, hangup p1");
+    assert_eq!(office.simulation.history(1)[0].mailbox.as_deref(), Some("190"));
+}
+
+#[test]
+fn a_caller_between_two_unstaffed_queues_waits_for_the_first_login() {
+    let mut office = Office::with("offline 103, queue-overflow 121 122, queue-overflow 122 121");
+    assert_eq!(office.ringing_after("toggle 102 46, dial p1 +121, toggle 102 46"), "102");
+}
+
+#[test]
+fn an_agent_who_misses_calls_in_a_row_is_paused_until_coming_back() {
+    let mut office = office("", json!({"pause_after_misses": 2}));
+    assert_eq!(office.ringing_after("dial p1 +121, reject 102, wait 0, wait 0"), "102");
+    office.take("reject 102");
+    office.simulation.pass(20_000);
+    assert_eq!(office.ringing_after("wait 0"), "");
+    assert_eq!(office.seen.agents[&102], AgentState::Unavailable);
+    assert_eq!(office.ringing_after("toggle 102 45"), "102");
+}
