@@ -32,6 +32,7 @@ export const API_LABELS = new Map(
     lunch: t("Lunch"),
     meeting: t("Meeting"),
     missed: t("Missed"),
+    "missed calls": t("Missed calls"),
     mobile: t("Mobile"),
     night_mode: t("Night mode"),
     no_answer: t("No answer"),

@@ -259,3 +259,47 @@ test("sets, corrects and removes an extension's call barring", async ({ page, ap
   await click(page, "Save");
   await expect.poll(rules).toBeUndefined();
 });
+
+test("sets and removes a queue's fallback, message and automatic pause", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const url = `/v1/tenants/${tenant}/queues/support`;
+  const select = (name: string) => page.getByRole("combobox", { name, exact: true });
+  const message = page.getByRole("switch", { name: "Play a periodic message" });
+  await api.put(url, { agents: ["101"] });
+  await api.put(`/v1/tenants/${tenant}/numbers/700`, { to: { queue: "support" } });
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/queues/support` });
+  await choose(page, "Exit key", "0");
+  await click(page, "Save");
+  await expect(page.getByText("Choose a destination.")).toBeVisible();
+  await choose(page, "After the maximum wait", "Send to voicemail");
+  await choose(page, "Mailbox", "Ann");
+  await choose(page, "If the queue is full", "Forward to a phone number");
+  await field(page, "Phone number").fill("+44 20 7946 0000");
+  await choose(page, "After the exit key", "Ring an extension");
+  await choose(page, /^Extension/, "Ben");
+  await field(page, "Pause after missed calls").fill("3");
+  await message.press("Space");
+  await save(page, "Queue saved");
+  const settings = {
+    overflow: { mailbox: "101" },
+    full: { number: "+442079460000" },
+    exit_key: "0",
+    exit: { extension: "102" },
+    message: "please-hold",
+    pause_after_misses: 3,
+  };
+  expect(await api.get(url)).toMatchObject(settings);
+  await page.goto(`/t/${tenant}/numbers/700`);
+  await expect(page.getByText("No agent is logged in to the queue support.")).toBeVisible();
+
+  await page.goto(`/t/${tenant}/queues/support`);
+  await expect(select("If no agent is logged in")).toHaveValue("As after the maximum wait");
+  await choose(page, "After the maximum wait", "Hang up");
+  await expect(select("If no agent is logged in")).toHaveValue("Keep waiting");
+  await choose(page, "If the queue is full", "Busy signal");
+  await select("Exit key").locator("..").getByLabel("Clear").click();
+  await field(page, "Pause after missed calls").clear();
+  await message.press("Space");
+  await save(page, "Queue saved");
+  expect(Object.keys(await api.get<object>(url)).filter((key) => key in settings)).toEqual([]);
+});

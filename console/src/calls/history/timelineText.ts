@@ -28,6 +28,15 @@ const lower = (name: string) => (name ? uncapitalize(humanize(name)) : t("other 
 /** The kinds of entry that name a resource of another kind. */
 const NAMED: Record<string, string> = { callback: "queue", conference: "room" };
 
+/** An entry with a result says why the caller left for one of the queue's destinations. */
+function queueText(name: string, result: string): string {
+  if (result === "timeout") return t("Nobody answered in the queue {name}", { name });
+  if (result === "full") return t("The queue {name} was full", { name });
+  if (result === "unstaffed") return t("No agent was logged in to the queue {name}", { name });
+  if (result) return t("Left the queue {name} with key {result}", { name, result });
+  return t("Waited in the queue {name}", { name });
+}
+
 /** `party` names a number. A newer node may report a kind that is missing here. */
 export function describe(
   entry: Entry,
@@ -63,7 +72,7 @@ export function describe(
         ? t("Nobody answered in the ring group {name}", { name })
         : t("Rang the group {name}", { name }),
     ],
-    queue: [t("Waited in the queue {name}", { name })],
+    queue: [queueText(name, result)],
     callback: [t("Asked the queue {name} for a callback", { name })],
     conference: [t("Joined the conference {name}", { name }), "good"],
     attempt: [

@@ -15,11 +15,11 @@ const NONE = "@none";
 const NEW_STEPS = GROUPS.flatMap(({ kinds }) => kinds).map((kind) => ({ value: `@${kind.key}`, kind }));
 
 /** What happens while the outcome has no next step. */
-function unconnectedLabel(step: Step, { fallback, isCustom }: Outcome): string {
+function unconnectedLabel(step: Step, { key, fallback, isCustom }: Outcome): string {
   if (isCustom) return t("Not connected");
   return fallback && step.then?.[fallback]
     ? t("Same as {step}", { step: outcomeLabel(step, fallback) })
-    : t("End the call");
+    : (kindOf(step).unconnected?.(key) ?? t("End the call"));
 }
 
 function NextStep({ name, step, outcome }: { name: string; step: Step; outcome: Outcome }) {

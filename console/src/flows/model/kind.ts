@@ -61,6 +61,8 @@ export interface Kind {
   impossible?: (values: Values) => string[];
   /** For an outcome without a next step, the outcome whose next step applies. */
   fallbacks?: Record<string, string>;
+  /** What an outcome without a next step does, if it may not end the call. */
+  unconnected?: (outcome: string) => string | undefined;
   custom?: CustomOutcomes;
   /** One line for the step's card. */
   summary: (values: Values) => string;

@@ -1,15 +1,17 @@
-import { Button } from "@mantine/core";
+import { Button, Switch } from "@mantine/core";
 import { Gauge } from "lucide-react";
 import { Link } from "wouter";
 import { useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DurationField, FieldRow, Loaded, NumberField, Section, SelectField, SwitchField, tenantPath } from "../../kit";
+import { useField } from "../../kit";
 import { CallLabelSection, labelBody } from "../CallLabelSection";
 import { rangeError, toOptions } from "../fields";
 import { RecordSwitch } from "../RecordSwitch";
 import { BoundGreeting } from "../routing/BranchFields";
 import { RoutedForm, RoutedPage, useRoutedForm, useSavedName } from "../routing/RoutedPage";
 import { Agents } from "./Agents";
+import { Destinations, destinationErrors, destinationsBody, toBranches } from "./Destinations";
 import { QUEUE, type Queue, STRATEGIES, fromRow, skillsError, toRow } from "./queue";
 
 const BLANK: Queue = {
@@ -21,9 +23,26 @@ const BLANK: Queue = {
   music: "hold-music",
 };
 
+function PeriodicMessage() {
+  const { value, onChange } = useField<string | null>("message");
+  return (
+    <>
+      <Switch
+        label={t("Play a periodic message")}
+        description={t("It plays before the position is announced, or else every 30 seconds.")}
+        checked={Boolean(value)}
+        onChange={(event) => onChange(event.currentTarget.checked ? "please-hold" : undefined)}
+      />
+      {value && <BoundGreeting name="message" label={t("Periodic message")} />}
+    </>
+  );
+}
+
 function QueueForm({ queue }: { queue: Queue }) {
+  const rules = useGet("/v1/tenants/{tenant}", { path: { tenant: useTenant() }, live: false }).data?.dial_rules;
+  const saved = toBranches(queue);
   const form = useRoutedForm(QUEUE, {
-    initial: { ...BLANK, ...queue, agents: (queue.agents ?? []).map(toRow) },
+    initial: { ...BLANK, ...queue, ...saved, agents: (queue.agents ?? []).map(toRow) },
     validate: (values) => ({
       agents: skillsError(values.agents),
       ring: rangeError(values.ring, "1s", "10m"),
@@ -31,10 +50,14 @@ function QueueForm({ queue }: { queue: Queue }) {
       answer_within: rangeError(values.answer_within, "1s", "1h"),
       announce: rangeError(values.announce, "10s", "1h"),
       longest_wait: rangeError(values.longest_wait, "1s", "10h"),
+      ...destinationErrors(values, rules),
     }),
     toBody: (values) => ({
       ...values,
       ...labelBody(values, queue),
+      ...destinationsBody(values, queue, rules),
+      message: values.message ?? (queue.message && ""),
+      pause_after_misses: values.pause_after_misses ?? (queue.pause_after_misses && 0),
       priority: values.priority ?? 0,
       agents: values.agents.map(fromRow),
     }),
@@ -65,24 +88,30 @@ function QueueForm({ queue }: { queue: Queue }) {
             placeholder="0"
             max={9}
           />
+          <NumberField
+            name="pause_after_misses"
+            label={t("Pause after missed calls")}
+            description={t("An agent who misses this many calls in a row is paused.")}
+            placeholder={t("Never")}
+            max={10}
+          />
         </FieldRow>
       </Section>
-      <Section
-        title={t("Waiting callers")}
-        description={t("For overflow to voicemail or another team, use the queue in a call flow.")}
-      >
+      <Section title={t("Waiting callers")}>
         <FieldRow>
           <BoundGreeting name="music" label={t("Music on hold")} />
           <DurationField name="announce" label={t("Announce the position every")} placeholder={t("Never")} />
           <DurationField name="longest_wait" label={t("Maximum wait")} required />
           <NumberField name="places" label={t("Maximum waiting callers")} placeholder={t("No limit")} />
         </FieldRow>
+        <PeriodicMessage />
         <SwitchField
           name="calls_back"
           label={t("Offer callbacks")}
           description={t("A caller presses 1, hangs up and keeps the position.")}
         />
       </Section>
+      <Destinations values={form.values} saved={saved} />
       <CallLabelSection />
       <Section title={t("Supervision")}>
         <RecordSwitch label={t("Record calls")} />

@@ -26,8 +26,8 @@ export const MEMBERS_MAX = 100;
 
 export const isExternal = ({ to = "" }: Member) => to.startsWith("+");
 
-export function toBranch(overflow: RingGroup["overflow"]): Branch {
-  const [[kind, target] = []] = Object.entries<string>(overflow ?? {});
+export function toBranch(overflow: RingGroup["overflow"] | Schemas["QueueDestination"]): Branch {
+  const [[kind, target] = []] = Object.entries((overflow ?? {}) as Record<string, string>);
   if (kind === undefined) return { action: "none" };
   if (kind === "flow" || kind === "ring_group") return { action: "flow", target: `${kind}:${target}` };
   return { action: kind === "mailbox" ? "voicemail" : (kind as Branch["action"]), target };

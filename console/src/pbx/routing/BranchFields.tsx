@@ -90,7 +90,7 @@ interface Props {
   flow?: string;
   /** What an outcome without a next step does, if it does not end the call. */
   noneLabel?: string;
-  /** A ring group's overflow names only a destination, without a greeting. */
+  /** The overflow of a ring group or a queue names only a destination, without a greeting. */
   isOverflow?: boolean;
   /** Offers a greeting before the action. A branch that has one shows it anyway. */
   offersIntro?: boolean;
@@ -98,14 +98,15 @@ interface Props {
 
 export function BranchFields({ name, label, saved, flow, noneLabel, isOverflow, offersIntro }: Props) {
   const tenant = useTenant();
-  const { value, onChange } = useField<Branch>(name, { label });
+  const { value, error, onChange } = useField<Branch>(name, { label });
   const action = value?.action;
   const isMailboxGreeting = action === "voicemail" && value?.greeting === VOICEMAIL_GREETING;
+  const hangUp = { value: noneLabel || saved.action === "hangup" ? "hangup" : "none", label: t("Hang up") };
   const options = [
     ...(saved.action === "steps" ? [{ value: "steps", label: t("Continue in the call flow") }] : []),
     ...(noneLabel ? [{ value: "none", label: noneLabel }] : []),
     ...ACTIONS.filter((one) => !isOverflow || !["play", "directory"].includes(one.value)),
-    { value: noneLabel || saved.action === "hangup" ? "hangup" : "none", label: t("Hang up") },
+    ...(isOverflow && noneLabel ? [] : [hangUp]),
   ];
   const choose = (next: Action) => {
     const branch: Branch = next === saved.action ? saved : { action: next, greeting: DEFAULT_GREETINGS[next] };
@@ -116,6 +117,7 @@ export function BranchFields({ name, label, saved, flow, noneLabel, isOverflow, 
       <FieldRow>
         <Select
           label={label}
+          error={error}
           data={options}
           allowDeselect={false}
           value={action}

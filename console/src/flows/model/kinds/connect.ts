@@ -100,7 +100,8 @@ export const queue: Kind = {
       fallback: 0,
     },
   ],
-  outcomes: { timeout: t("Timeout"), full: t("Full"), called_back: t("Callback") },
+  outcomes: { timeout: t("Timeout"), full: t("Full"), unstaffed: t("No agents"), called_back: t("Callback") },
+  unconnected: (outcome) => (outcome === "called_back" ? undefined : t("As set in the queue")),
   custom: {
     label: t("New exit key"),
     placeholder: t("Key, such as 9"),

@@ -67,6 +67,12 @@ const WORDINGS: Wording[] = [
     KINDS.queue,
   ],
   [
+    /^no agent is logged in at the queue (\S+)$/,
+    ([queue = ""], name) => t("No agent is logged in to the queue {queue}.", { queue: name.of("queue", queue) }),
+    KINDS.queue,
+  ],
+  [/^the caller leaves the queue /, () => t("The caller leaves the queue.")],
+  [
     /^the call reaches the ring group (.+)$/,
     ([group = ""], name) => t("The call reaches the ring group {group}.", { group: name.of("ring_group", group) }),
     KINDS.dial,
@@ -129,7 +135,8 @@ function addLine(stop: Stop, found: string, step: Step | undefined, name: Naming
   // A menu repeats its greeting for each try.
   if (line !== stop.lines.at(-1)) stop.lines.push(line);
   // The server makes up the steps of an extension, a queue or a mailbox, and their names mean nothing to the user.
-  if (look && !step) Object.assign(stop, { label: look.label, icon: look.icon });
+  // A queue that rings its overflow is still a queue.
+  if (look && !step && stop.icon !== KINDS.queue.icon) Object.assign(stop, { label: look.label, icon: look.icon });
 }
 
 function lookOf(id: string, step: Step | undefined, name: Naming): Look & Pick<Stop, "summary"> {
