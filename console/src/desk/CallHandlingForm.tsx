@@ -3,12 +3,12 @@ import type { ReactElement } from "react";
 import { useAllows, useGet, useIsLimited } from "../api";
 import { refreshed } from "../api/cache";
 import { t } from "../i18n";
-import { DurationField, FieldRow, Form, SecretField, SwitchField, TagsField, TextField } from "../kit";
+import { FieldRow, Form, HoursField, SecretField, SwitchField, TagsField, TextField } from "../kit";
 import { Loaded, Section, useAction, useField, useForm } from "../kit";
 import { AdminFields, May } from "../kit/rights";
 import { GroupLogins } from "../pbx/ring-groups/logins";
 import { useFeatureCodes } from "../pbx/codes/useFeatureCodes";
-import { ForwardField } from "./handling/ForwardField";
+import { Forwarding } from "./handling/Forwarding";
 import { CALL_HANDLING, type CallHandling, type ExtensionRef } from "./handling/save";
 import { changesOf, fromValues, saveChanges, toValues } from "./handling/save";
 import { SpeedDials, speedDialErrors } from "./handling/SpeedDials";
@@ -28,31 +28,6 @@ export function DoNotDisturb({ saved, ...path }: Props): ReactElement {
         disabled={!useAllows(`PUT ${CALL_HANDLING}`)}
         aria-busy={toggle.isPending}
         onChange={(event) => toggle.run(event.currentTarget.checked)}
-      />
-    </Section>
-  );
-}
-
-function Forwarding(path: ExtensionRef): ReactElement {
-  return (
-    <Section
-      title={t("Forwarding and follow-me")}
-      description={t(
-        "Choose voicemail or a colleague, or type a number. To have calls follow you, forward " +
-          "unanswered calls to your mobile.",
-      )}
-    >
-      <FieldRow>
-        <ForwardField {...path} name="forward.always" label={t("All calls")} />
-        <ForwardField {...path} name="forward.busy" label={t("When busy")} />
-        <ForwardField {...path} name="forward.no_answer" label={t("When unanswered")} />
-        <DurationField name="forward.after" label={t("Ring time before forwarding")} placeholder="20" />
-        <ForwardField {...path} name="forward.unreachable" label={t("When no phone is online")} />
-      </FieldRow>
-      <SwitchField
-        name="one_call"
-        label={t("Disable call waiting")}
-        description={t("A second caller gets a busy signal.")}
       />
     </Section>
   );
@@ -119,13 +94,26 @@ function Settings({ saved, ...path }: Props): ReactElement {
       <Forwarding {...path} />
       <AdminFields>
         <Section
-          title={t("Mobile handover")}
+          title={t("Mobile phone")}
           description={
             pull &&
             t("Press *40 during a call to move it to your mobile. Dial {pull} on a phone to move it back.", { pull })
           }
         >
           <TextField name="mobile" type="tel" label={t("Mobile number")} placeholder="+44 7700 900123" maw={260} />
+          <SwitchField
+            name="ring_mobile"
+            label={t("Also ring my mobile")}
+            description={t("Answer and press 1 to take the call. It costs the same as a forwarded call.")}
+            disabled={!form.values.mobile}
+          />
+          {form.values.mobile && form.values.ring_mobile && (
+            <HoursField
+              name="mobile_hours"
+              label={t("Mobile hours")}
+              description={t("In the account's time zone. Without hours, the mobile always rings.")}
+            />
+          )}
         </Section>
       </AdminFields>
       <Section title={t("Blocked callers")}>

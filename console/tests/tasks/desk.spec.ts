@@ -159,3 +159,41 @@ test("a user returns a missed call from the start page and from the history", as
   await expect(page.getByRole("heading", { name: "Call history" })).toBeVisible();
   await callBack();
 });
+
+test("a user sets and removes a mobile that rings and forwards by caller", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const save = async () => {
+    await page.getByRole("button", { name: "Save" }).click();
+    await expect(page.getByText("Call handling saved")).toBeVisible();
+    return api.get<object>(`/v1/tenants/${tenant}/reach/101`);
+  };
+  const rings = page.getByRole("switch", { name: "Also ring my mobile" });
+  const differs = page.getByRole("switch", { name: "Forward internal calls differently" });
+  const exceptions = page.getByRole("combobox", { name: "Forwarding exceptions" });
+  const busy = page.getByRole("group", { name: "internal calls" }).getByRole("combobox", { name: "When busy" });
+  await logIn("user", { tenant, extension: "101" });
+  await page.getByRole("link", { name: "Call handling" }).click();
+  await exceptions.fill("+44 20 7946 0000");
+  await exceptions.press("Enter");
+  await differs.press("Space");
+  await busy.fill("102");
+  await page.getByLabel("Mobile number").fill("+44 7700 900101");
+  await rings.press("Space");
+  await page.getByRole("button", { name: "Add hours" }).click();
+  const settings = {
+    ring_mobile: true,
+    mobile_hours: ["Mon-Fri 09:00-17:00"],
+    forward_except: ["+442079460000"],
+    forward_internal: { busy: "102" },
+  };
+  expect(await save()).toMatchObject(settings);
+
+  await page.reload();
+  await expect(rings).toBeChecked();
+  await expect(busy).toHaveValue("102");
+  await exceptions.press("Backspace");
+  await differs.press("Space");
+  await page.getByRole("button", { name: "Remove these hours" }).click();
+  await page.getByLabel("Mobile number").clear();
+  expect(Object.keys(await save()).filter((key) => key in settings)).toEqual([]);
+});

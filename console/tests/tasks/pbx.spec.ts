@@ -303,3 +303,15 @@ test("sets and removes a queue's fallback, message and automatic pause", async (
   await save(page, "Queue saved");
   expect(Object.keys(await api.get<object>(url)).filter((key) => key in settings)).toEqual([]);
 });
+
+test("removes the number of a mobile that rings", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const url = `/v1/tenants/${tenant}/reach/101`;
+  await api.put(url, { mobile: "+447700900101", ring_mobile: true, forward_except: ["102"] });
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions/101` });
+  await field(page, "Mobile number").clear();
+  await save(page, "Extension saved");
+  const saved = await api.get(url);
+  expect(saved).toMatchObject({ forward_except: ["102"] });
+  expect(saved).not.toHaveProperty("ring_mobile");
+});

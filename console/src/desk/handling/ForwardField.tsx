@@ -7,9 +7,11 @@ import type { ExtensionRef } from "./save";
 
 const VOICEMAIL = "voicemail";
 
+type Props = ExtensionRef & { name: string; label: string; placeholder?: string };
+
 /** A forwarding target: voicemail, a suggested extension, or any number. */
-export function ForwardField(props: ExtensionRef & { name: string; label: string }): ReactElement {
-  const { tenant, extension, name, label } = props;
+export function ForwardField(props: Props): ReactElement {
+  const { tenant, extension, name, label, placeholder = t("Not forwarded") } = props;
   const { value = "", error, onChange } = useField<string>(name, { label });
   const { options } = usePickerOptions("extension", value, tenant);
   const colleagues = options.filter((option) => option.value !== extension).map((option) => option.label);
@@ -22,7 +24,7 @@ export function ForwardField(props: ExtensionRef & { name: string; label: string
   return (
     <Autocomplete
       label={label}
-      placeholder={t("Not forwarded")}
+      placeholder={placeholder}
       data={[t("Voicemail"), ...new Set(colleagues)]}
       limit={20}
       clearable

@@ -17,15 +17,21 @@ export const toValues = (saved: CallHandling): Values => ({
   speed_dials: Object.entries(saved.speed_dials ?? {}).map(([key, number]) => ({ key, number })),
 });
 
-export function fromValues({ speed_dials, forward = {}, refuses, calendar, ...rest }: Values): CallHandling {
+function normalizeForward(forward: Schemas["Forward"]): Schemas["Forward"] {
   const targets = Object.entries(forward).map(([when, target]) => [when, target && normalizeNumber(target)]);
+  return { ...Object.fromEntries(targets), after: forward.after };
+}
+
+export function fromValues({ speed_dials, forward = {}, refuses, calendar, ...rest }: Values): CallHandling {
   const auth = calendar?.url && calendar.auth?.username ? calendar.auth : undefined;
   const hasCalendar = calendar?.url || calendar?.mailbox;
   return {
     ...rest,
-    forward: { ...Object.fromEntries(targets), after: forward.after },
+    forward: normalizeForward(forward),
+    forward_except: rest.forward_except?.map(normalizeNumber),
     refuses: refuses?.map(normalizeNumber),
-    // An omitted number would be kept.
+    // These two would be kept if they were omitted.
+    forward_internal: normalizeForward(rest.forward_internal ?? {}),
     mobile: normalizeNumber(rest.mobile ?? ""),
     speed_dials: Object.fromEntries(speed_dials.map(({ key, number = "" }) => [key, normalizeNumber(number)])),
     calendar: hasCalendar ? { ...calendar, auth, except: calendar.except?.map(normalizeNumber) } : undefined,
@@ -42,5 +48,8 @@ export function changesOf(before: CallHandling, after: CallHandling): CallHandli
 /** Saves only `changes`, because the other settings may have been changed at a phone since the page read them. */
 export async function saveChanges(path: ExtensionRef, changes: CallHandling): Promise<CallHandling> {
   const current = await api.get(CALL_HANDLING, { path, query: { consistent: true } });
-  return api.put(CALL_HANDLING, { path, body: { ...current, ...changes } });
+  const body = { ...current, ...changes };
+  // The API refuses `ring_mobile` without a number. If it is omitted, it goes with the number.
+  if (!body.mobile) delete body.ring_mobile;
+  return api.put(CALL_HANDLING, { path, body });
 }

@@ -115,6 +115,8 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
       const pbx = values.pbx && { ...values.pbx, networks: values.pbx.networks ?? [] };
       const call_barring = values.call_barring?.map((rule) => rule.trim()).filter(Boolean);
       const body = { ...values, ...numbers, pbx, call_barring, location: locationOf(values, extension) };
+      // The API refuses `ring_mobile` in these cases, and turns it off if it is omitted.
+      if (!body.mobile || pbx) delete body.ring_mobile;
       return api.put(EXTENSION, { path, body });
     },
     success: t("Extension saved"),

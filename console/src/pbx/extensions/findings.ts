@@ -14,13 +14,18 @@ export interface Finding {
 
 type Findings = (Finding | false)[];
 
-export const forwardText = (to: string) =>
-  t("All calls are forwarded to {target}.", { target: to === "voicemail" ? t("Voicemail") : formatPhone(to) });
+const targetText = (to: string) => (to === "voicemail" ? t("Voicemail") : formatPhone(to));
 
-function ofSettings({ do_not_disturb, forward, refuses, one_call, calendar }: Extension): Findings {
+export const forwardText = (to: string) => t("All calls are forwarded to {target}.", { target: targetText(to) });
+
+function ofSettings(extension: Extension): Findings {
+  const { do_not_disturb, forward, forward_except, forward_internal, refuses, one_call, calendar } = extension;
   return [
     !!do_not_disturb && { stopsAll: true, text: t("Do not disturb is on.") },
-    !!forward?.always && { stopsAll: true, text: forwardText(forward.always) },
+    !!forward?.always && { stopsAll: !forward_except?.length, text: forwardText(forward.always) },
+    !!forward_internal?.always && {
+      text: t("Internal calls are forwarded to {target}.", { target: targetText(forward_internal.always) }),
+    },
     !!refuses?.length && {
       text: t("Calls from {callers} are rejected.", { callers: refuses.map(formatPhone).join(", ") }),
     },
@@ -29,10 +34,10 @@ function ofSettings({ do_not_disturb, forward, refuses, one_call, calendar }: Ex
   ];
 }
 
-function ofPhones(phones: Schemas["RegistrationView"][]): Finding | false {
+function ofPhones(phones: Schemas["RegistrationView"][], { ring_mobile }: Extension): Finding | false {
   if (phones.some(({ state }) => state !== "unreachable")) return false;
   return {
-    stopsAll: true,
+    stopsAll: !ring_mobile,
     text: phones.length > 0 ? t("No registered phone responds.") : t("No phone is registered."),
   };
 }
@@ -66,7 +71,7 @@ export function useFindings(extension: Extension) {
   const ringsElsewhere =
     extension.pbx?.address || extension.teams_number || desks.data.some((desk) => desk.registrations);
   const findings: Findings = [
-    !ringsElsewhere && ofPhones(phones.data),
+    !ringsElsewhere && ofPhones(phones.data, extension),
     ...refused.data.filter(({ user }) => logins.includes(user.replace(/@[^@]*$/, ""))).map(ofRefusal),
     ...ofSettings(extension),
     ...groups.data.map(
