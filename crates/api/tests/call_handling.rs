@@ -53,3 +53,16 @@ async fn a_setting_that_could_have_no_effect_is_refused() {
     assert!(paused.status >= 400, "a destination is no agent: {}", paused.text);
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_erasure_leaves_no_call_handling_of_its_person() {
+    let node = Node::with_tenants().await;
+    let plain = node.get(REACH).await.body;
+    let own = json!({"mobile": "+447700900101", "ring_mobile": true, "mobile_hours": ["Mon 09:00-17:00"],
+        "forward_except": ["+447700900102"], "forward_internal": {"busy": "+447700900103"}});
+    assert_eq!(node.send("PUT", REACH, &node.operator, own).await.status, 200);
+    let erased =
+        node.send("POST", "/v1/tenants/acme/erasures", &node.operator, json!({"number": "101"})).await;
+    assert_eq!(node.get(REACH).await.body, plain, "{}", erased.text);
+    node.stop().await;
+}

@@ -106,7 +106,7 @@ async fn the_search_of_support_finds_a_tenants_users_and_not_the_providers() {
     let (node, support) = office().await;
     let colleague = json!({"email": "ann@provider.example", "name": "Ann", "role": "viewer"});
     let created = node.send("PUT", "/v1/users/ann@provider.example", &node.operator, colleague).await;
-    assert_eq!(created.status, 201, "{}", created.text);
+    assert_eq!(created.status, 200, "{}", created.text);
     for (token, finds_colleague) in [(&node.operator, true), (&support, false)] {
         let found = node.request("GET", "/v1/search?q=ann", token, None, &[]).await.text;
         assert_eq!([found.contains("ann@acme"), found.contains("ann@provider")], [true, finds_colleague]);

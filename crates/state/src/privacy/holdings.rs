@@ -96,6 +96,10 @@ pub(crate) fn without_person(extension: &Extension) -> Extension {
         speed_dials,
         refuses,
         voicemail: None,
+        ring_mobile: None,
+        mobile_hours: None,
+        forward_except: None,
+        forward_internal: None,
         ..extension.clone()
     }
 }
