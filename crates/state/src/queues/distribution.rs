@@ -534,14 +534,18 @@ fn time_out_callers(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantI
     }
 }
 
-/// Whether agents still ring, or have yet to confirm, for an offer that a takeover has withdrawn. A new offer to all
-/// would leave them out.
+/// Whether agents still ring, or have yet to confirm, for an offer that a takeover has withdrawn, or the transferor is
+/// an agent who has yet to be hung up. A new offer to all would leave them out.
 fn awaits_withdrawn_offer(state: &State, queue: &Queue, call: &Call) -> bool {
     if legacy::ignores_withdrawn_offers(state) || queue.strategy != QueueStrategy::RingAll {
         return false;
     }
     let legs = call.legs.iter().filter_map(|leg| state.calls.legs().get(leg));
-    legs.filter(|leg| leg.direction == LegDirection::Out && !call.bridge.contains_key(&leg.id))
+    let is_awaited = |leg: &LegRecord| {
+        leg.direction == LegDirection::Out
+            || (!legacy::overlooks_transferors(state) && !call.bridge.is_empty())
+    };
+    legs.filter(|leg| is_awaited(leg) && !call.bridge.contains_key(&leg.id))
         .any(|leg| queue.agents.iter().any(|agent| leg.stands_for(&agent.extension)))
 }
 

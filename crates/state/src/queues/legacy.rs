@@ -27,6 +27,8 @@ crate::before_version! { 5:
 }
 
 crate::before_version! { 6:
+    /// An offer to all does not wait for a transferor who had placed the call.
+    pub(super) fn overlooks_transferors;
     /// The `queue` step has no outcome `unstaffed`.
     pub(crate) fn predates_unstaffed;
     /// An agent whose forward's target talks on in a linked call has left the caller.
