@@ -18,7 +18,21 @@ fn parse(rule: &str) -> Option<(bool, &str)> {
     }
 }
 
+/// Whether a pattern is meant for PSTN numbers, but matches none in E.164 form.
+fn misses_e164(pattern: &str) -> bool {
+    let is_long = pattern.ends_with(['.', '!']) || pattern.contains("XXXXXX");
+    (pattern.starts_with('0') && is_long)
+        || (pattern.len() > 1 && !pattern.starts_with(['*', '#']) && pattern.ends_with('*'))
+}
+
 pub fn check(rules: &[String]) -> Result<(), ValidationError> {
+    if let Some(rule) = rules.iter().find(|rule| parse(rule).is_some_and(|(_, pattern)| misses_e164(pattern)))
+    {
+        let shown = excerpt(rule);
+        let why =
+            reason!(BadFormat, "has {shown:?}, which matches no PSTN number; write it as in `deny +447.`");
+        return Err(ValidationError::new("call_barring", why));
+    }
     let is_wrong = |rule: &&String| !parse(rule).is_some_and(|(_, pattern)| pattern::is_valid(pattern));
     let why = match rules.iter().find(is_wrong).map(|rule| excerpt(rule)) {
         Some(shown) => {
@@ -55,7 +69,7 @@ mod tests {
         let found = ["+448451234567", "+448701234567", "201", "+442079460100"].map(|to| denial(&rules, to));
         assert_eq!(found, [None, Some("deny +448."), Some("deny 2XX"), None]);
         assert!(check(&rules).is_ok());
-        for wrong in ["+44.", "allow +44.", "deny", "deny +44.1", "deny _2XX"] {
+        for wrong in ["+44.", "allow +44.", "deny", "deny +44.1", "deny _2XX", "deny +447*", "deny 07."] {
             assert!(check(&[wrong.to_owned()]).is_err(), "{wrong}");
         }
     }

@@ -6,6 +6,7 @@ use jiff::tz::TimeZone;
 use tandem_callflow::reason;
 use tandem_callflow::step::Schedule;
 
+use crate::bounds::excerpt;
 use crate::config::{Extension, Forward, ValidationError, is_number};
 use crate::ids::ClusterTime;
 
@@ -73,11 +74,13 @@ impl Extension {
             ("ring_mobile", reason!(NotApplicable, "is not for a PBX"))
         } else if self.mobile_hours.as_ref().is_some_and(|hours| hours.len() > HOURS_MAX) {
             ("mobile_hours", reason!(BadList, "has more than {HOURS_MAX} periods"))
-        } else if except.len() > EXCEPTIONS_MAX || !except.iter().all(|one| one == INTERNAL || is_number(one))
-        {
+        } else if except.len() > EXCEPTIONS_MAX {
+            ("forward_except", reason!(BadList, "has more than {EXCEPTIONS_MAX} entries"))
+        } else if let Some(wrong) = except.iter().find(|one| *one != INTERNAL && !is_number(one)) {
+            let shown = excerpt(wrong);
             (
                 "forward_except",
-                reason!(BadList, "is not a list of up to {EXCEPTIONS_MAX} numbers, or `internal`"),
+                reason!(BadNumber, "has {shown:?}; write a number without spaces, or `internal`"),
             )
         } else if let Some(Err(wrong)) = self.forward_internal.as_ref().map(|rules| rules.check(&self.number))
         {
