@@ -75,6 +75,9 @@ impl Call {
             self.legs.respond_without_body(id, key, message, 200, None);
             return self.transfers.on_transferor_hangup(&mut self.legs, &mut self.attempts, now, id);
         }
+        if self.recall_hasty_transferor(now, id, &key, message) {
+            return;
+        }
         if self.mobility.has_left(id) {
             self.legs.respond_without_body(id, key, message, 200, None);
             return self.legs.terminate_leg(id);

@@ -92,7 +92,12 @@ impl Transfer {
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct Transfers {
     current: Option<Transfer>,
+    /// The leg of the last REFER, and until when its BYE is the phone's own reaction to the 202.
+    referrer: Option<(LegId, u64)>,
 }
+
+/// No user learns that a transfer has failed, and then hangs up, within this time.
+const AUTOMATIC_BYE_MS: u64 = 1_000;
 
 /// Where the transferee goes when the target has not answered.
 enum AfterFailure {
@@ -319,8 +324,31 @@ impl Call {
     pub(in crate::call) fn on_refer(&mut self, now: Now, id: LegId, key: ServerKey, request: &Message) {
         let is_unsettled = self.is_unsettled();
         if let Some(position) = self.transfers.accept_refer(&mut self.legs, id, key, request, is_unsettled) {
+            self.transfers.referrer = Some((id, now.steady_ms.saturating_add(AUTOMATIC_BYE_MS)));
             self.start_transfer(now, id, position);
         }
+    }
+
+    /// Recalls a transferor whose BYE has crossed the failure of its transfer. Returns false for any other BYE.
+    pub(in crate::call) fn recall_hasty_transferor(
+        &mut self,
+        now: Now,
+        id: LegId,
+        key: &ServerKey,
+        bye: &Message,
+    ) -> bool {
+        let is_automatic =
+            self.transfers.referrer.is_some_and(|(leg, until_ms)| leg == id && now.steady_ms < until_ms);
+        let is_back = matches!(self.legs.phase, Phase::Bridged { winner, .. } if winner == id);
+        let Some(leg) = self.legs.find_leg(id).filter(|_| is_automatic && is_back) else { return false };
+        let (transferor, domain) = (leg.party.to_party(), leg.domain());
+        let Some(position) = FlowPosition::transfer(&transferor.number) else { return false };
+        self.legs.respond_without_body(id, key.clone(), bye, 200, None);
+        self.offers.terminate_pending_requests(&mut self.legs, &mut self.info_relay);
+        self.transfers.current = Some(Transfer { is_recall: true, ..Transfer::by(id, transferor) });
+        self.transfers.on_transferor_hangup(&mut self.legs, &mut self.attempts, now, id);
+        self.transfer_to_flow(now, position, domain);
+        true
     }
 
     pub(super) fn is_unsettled(&self) -> bool {
