@@ -172,7 +172,12 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
             let chosen = options.caller_id.and_then(|key| trunks::chosen_caller_id(ctx.view, tenant, key));
             explain_outbound(ctx, &mut steps, (tenant, from), chosen.unwrap_or(from), &external);
         }
-        None => steps.push(("number", own(ctx, tenant, dialled))),
+        None => {
+            steps.push(("number", own(ctx, tenant, dialled)));
+            if trunks::is_barred_in_house(ctx.view, tenant, from, dialled) {
+                steps.push(("extension", format!("the `call_barring` of {from} denies this number")));
+            }
+        }
     }
     let asks_pin = is_external && !is_emergency && !is_free && extension.is_some_and(|own| own.asks_pin);
     let is_locked = asks_pin && ctx.view.is_pin_locked(tenant, from, from);

@@ -82,12 +82,15 @@ impl<'a> Walk<'a> {
             Circumstances { state: view, tenant, now: self.ctx.now.cluster, caller: &self.caller.number };
         let transcript =
             start.dry_run(self.ctx.now, &unanswered, &ring_group, &|lookup| call.look_up(lookup));
-        let mut queue = None;
+        let mut queue: Option<FlowPosition> = None;
         for line in transcript.into_iter().take(FLOW_STEPS_MAX) {
             line.logged_out
                 .iter()
                 .for_each(|one| self.note(one, Ring::Skipped("logged_out".to_owned()), None));
             let (position, mut details) = (start.with_progress(&line.progress), Steps::new());
+            if let Some(left) = queue.take_if(|_| position.current_queue().is_none()) {
+                self.offer(&left, payer, steps);
+            }
             let text = self.dial(&position, payer, &line.dialled, &mut details).unwrap_or(line.text);
             steps.push(("flow", format!("{}: {text}", line.step)));
             steps.append(&mut details);
@@ -138,7 +141,10 @@ impl<'a> Walk<'a> {
         }
         let mut ringing = Vec::new();
         for destination in &found {
-            ringing.extend(self.note_destination(destination, Ring::Rings, steps));
+            let dialled = self.note_destination(destination, Ring::Rings, steps);
+            // An extension's own forward rings its target.
+            let target = position.diverter().map(|_| destination.resolved.to.number.clone());
+            ringing.extend(dialled.map(|dialled| target.unwrap_or(dialled)));
         }
         ringing.dedup();
         (!to.is_empty()).then(|| ringing_text(&ringing, true))
