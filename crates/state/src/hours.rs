@@ -47,7 +47,7 @@ impl Circumstances<'_> {
             }
             Lookup::Queue(name) => match self.state.find::<crate::config::Queue>(self.tenant, name) {
                 Some(queue) => Fact::Queue {
-                    exits: queue.exits(),
+                    exits: queue.exits(self.state, self.tenant),
                     is_full: queue.places.is_some_and(|places| {
                         self.state.queues.waiting_before(self.tenant, name, None) >= places
                     }),

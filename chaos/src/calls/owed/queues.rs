@@ -18,6 +18,7 @@ fn each_end_of_a_wait_has_its_destination_also_after_a_takeover() {
     let own = json!({"extension": "103"});
     let cases = [
         ("offline 102", json!({}), "dial p1 +121", "104"),
+        ("offline 102", json!({"unstaffed": {"queue": "deleted"}}), "dial p1 +121", "104"),
         ("offline 102", json!({"unstaffed": own}), "dial p1 +121", "103"),
         ("", json!({"unstaffed": own}), "toggle 102 46, dial p1 +121", "103"),
         ("", json!({"announce": "10s"}), "toggle 102 45, dial p1 +121, toggle 102 46, wait 0, wait 0", "104"),

@@ -198,10 +198,7 @@ fn of_ring_group(group: &RingGroup) -> Vec<Mention<'_>> {
 fn of_queue(queue: &Queue) -> Vec<Mention<'_>> {
     let mut fields = Fields::of(queue);
     for (field, to) in queue.destinations() {
-        fields.add(field, Expected::Named(Kind::Queue), &to.queue);
-        fields.add(field, Expected::Named(Kind::Conference), &to.room);
-        fields.add(field, Expected::Named(Kind::Callflow), &to.flow);
-        fields.add(field, Expected::Named(Kind::RingGroup), &to.ring_group);
+        to.named().into_iter().for_each(|(kind, name)| fields.add(field, Expected::Named(kind), [name]));
         fields.add(field, Expected::Destination, &to.number);
     }
     fields.found

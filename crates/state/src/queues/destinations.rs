@@ -6,7 +6,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::Absence;
-use crate::config::{Queue, RingOverflow, ValidationError, check_e164, check_name};
+use crate::config::{Kind, Queue, Reference, RingOverflow, ValidationError, check_e164, check_name};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -65,6 +65,21 @@ impl QueueDestination {
         Some(self.choices().next()?.target())
     }
 
+    /// The resource that it names, which need not exist.
+    pub(crate) fn named(&self) -> Option<(Kind, &String)> {
+        let all = [
+            (Kind::Queue, &self.queue),
+            (Kind::Conference, &self.room),
+            (Kind::Callflow, &self.flow),
+            (Kind::RingGroup, &self.ring_group),
+        ];
+        all.into_iter().find_map(|(kind, name)| Some((kind, name.as_ref()?)))
+    }
+
+    fn exists(&self, state: &State, tenant: TenantId) -> bool {
+        self.named().is_none_or(|(kind, key)| state.has(tenant, &Reference { kind, key: key.clone() }))
+    }
+
     fn check(&self, field: &'static str, queue: &str) -> Result<(), ValidationError> {
         if self.choices().count() > 1 {
             return Err(ValidationError::new(
@@ -76,8 +91,7 @@ impl QueueDestination {
             return Err(ValidationError::new(field, reason!(Loop, "leads to the queue itself")));
         }
         self.number.iter().try_for_each(|number| check_e164(field, number))?;
-        let names = [&self.queue, &self.room, &self.flow, &self.ring_group];
-        names.into_iter().flatten().try_for_each(|name| check_name(field, name))
+        self.named().map_or(Ok(()), |(_, name)| check_name(field, name))
     }
 }
 
@@ -93,15 +107,14 @@ impl Queue {
         all.into_iter().filter_map(|(field, to)| Some((field, to.as_deref()?)))
     }
 
-    pub fn exits(&self) -> QueueExits {
-        let key = self.exit_key.as_deref().map(|key| (key, self.exit.as_ref().or(self.overflow.as_ref())));
-        let all = [
-            (QueueExits::TIMEOUT, self.overflow.as_ref()),
-            (QueueExits::FULL, self.full.as_ref()),
-            (QueueExits::UNSTAFFED, self.unstaffed.as_ref()),
-        ];
-        let targets =
-            all.into_iter().chain(key).filter_map(|(outcome, to)| Some((outcome.to_owned(), to?.target()?)));
+    /// A destination that has been deleted counts as not set.
+    pub fn exits(&self, state: &State, tenant: TenantId) -> QueueExits {
+        let [overflow, full, unstaffed, exit] = [&self.overflow, &self.full, &self.unstaffed, &self.exit]
+            .map(|to| to.as_ref().filter(|to| to.exists(state, tenant))?.target());
+        let key = self.exit_key.as_deref().map(|key| (key, exit.or_else(|| overflow.clone())));
+        let all =
+            [(QueueExits::TIMEOUT, overflow), (QueueExits::FULL, full), (QueueExits::UNSTAFFED, unstaffed)];
+        let targets = all.into_iter().chain(key).filter_map(|(outcome, to)| Some((outcome.to_owned(), to?)));
         QueueExits { targets: targets.collect() }
     }
 

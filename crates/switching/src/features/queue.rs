@@ -39,7 +39,7 @@ pub(crate) fn queue_status(
         offers_callback: settings.calls_back && can_call_back(ctx, (tenant, call), parties),
         message: settings.message.clone(),
         is_unstaffed: settings.is_unstaffed(state, tenant),
-        exits: settings.exits(),
+        exits: settings.exits(state, tenant),
         decision: match own {
             Some(own) => queue_event_of(own, settings.ring),
             // The caller has not joined the queue yet, and can be rejected without being answered.

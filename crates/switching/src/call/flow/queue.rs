@@ -30,10 +30,13 @@ impl Call {
             *of == queue && matches!(event, QueueDecision::Ended(_))
         };
         status.decision = running.pending_queue_event.take_if(is_end).map(|(_, end)| end).or(status.decision);
-        // The statistics count only a caller whom a proposal has shown in the queue.
-        let is_unproposed =
-            running.needs_checkpoint || matches!(self.checkpoint_state, CheckpointState::Outdated(_));
-        if is_unproposed && self.legs.creation != Creation::Missing && ends_wait(&running.position, &status) {
+        // The statistics and the timeline know only of a caller whose arrival is committed.
+        let is_uncommitted = match self.legs.creation {
+            Creation::Pending => true,
+            Creation::Created => running.needs_checkpoint || self.checkpoint_state != CheckpointState::Idle,
+            Creation::Missing => false,
+        };
+        if is_uncommitted && ends_wait(&running.position, &status) {
             return running.wake_ms = Some(now.steady_ms.saturating_add(REQUERY_MS));
         }
         match &status.decision {
