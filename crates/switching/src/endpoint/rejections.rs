@@ -1,5 +1,5 @@
 //! Repeats an INVITE's rejection that was relayed to another node's connection, if that node turns out to be lost.
-//! Nobody retransmits on a connection, and the call has ended, so the caller would go on hearing ringback.
+//! A connection has no retransmissions, and the call has ended, so the caller would go on hearing ringback.
 
 use std::collections::VecDeque;
 

@@ -8,7 +8,7 @@ use tandem_state::calls::{CallLabel, ControlAction, LegControl, MoveKind, MoveOu
 #[derive(Debug, Clone)]
 pub(in crate::call) struct PartyControl {
     state: LegControl,
-    /// The extension whose mobile rings on this leg. A successor rings anew, so it is not replicated.
+    /// The extension whose mobile rings on this leg. A successor rings again, so it is not replicated.
     owner: Option<Box<Party>>,
 }
 
