@@ -69,9 +69,13 @@ fn without_secrets(one: &DynResource) -> AnyResource {
     let mut redacted = one.boxed();
     redacted.redact();
     let mut one = redacted.to_any();
-    // `redact` leaves these digests.
+    // `redact` leaves these digests, and the secrets that an administrator may read. The archive is not encrypted.
     match &mut one {
-        AnyResource::Extension(one) => one.secret = Default::default(),
+        AnyResource::Extension(one) => {
+            one.secret = Default::default();
+            one.calendar.iter_mut().for_each(|calendar| calendar.url.clear());
+        }
+        AnyResource::Conference(one) => (one.pin, one.moderator_pin) = Default::default(),
         AnyResource::User(one) => one.password_hash = Default::default(),
         AnyResource::Device(one) => (one.phone, one.former) = Default::default(),
         _ => {}
@@ -225,7 +229,7 @@ pub(crate) fn attribute(step: &mut ApplyStep<'_>, command: &Command) {
 mod tests {
     use super::*;
     use crate::archive::{ArchivePayload, Archived};
-    use crate::config::{Extension, Forward, Secret};
+    use crate::config::{Conference, Extension, Forward, Secret};
     use crate::fixture::*;
     use crate::ids::NodeId;
 
@@ -255,6 +259,17 @@ mod tests {
         );
         assert!(!bytes.contains("864209") && !bytes.contains("7777"));
         assert_eq!(change_of(&recorded(5, edit)), None);
+    }
+
+    #[test]
+    fn a_record_holds_no_pin_of_a_room_and_no_link_to_a_calendar() {
+        let room =
+            Conference { pin: "864209".into(), moderator_pin: "8642090".into(), ..Conference::default() };
+        let ann = r#"{"calendar": {"url": "https://calendar.example/864209.ics"}}"#;
+        let ann: Extension = serde_json::from_str(ann).unwrap();
+        for one in [&room as &DynResource, &ann] {
+            assert!(!String::from_utf8_lossy(&encode(&without_secrets(one))).contains("864209"));
+        }
     }
 
     #[test]
