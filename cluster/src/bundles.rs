@@ -82,8 +82,11 @@ impl Cluster {
         let (mut edit, id) = (self.edit_bundle(view, bundle).await?, found.row.id());
         match changes.as_slice() {
             [ConfigChange::Remove { key, .. }] if key == id => {
+                // A message whose audio cannot be read must still be deletable.
+                let is_kept = found.row.message().is_some() && edit.bring_back(&found.row).await.is_ok();
                 edit.remove(|row| row.id() == id);
-                edit.finish(BundleChange::Delete(id.to_owned())).await
+                let discard = is_kept.then(|| BundleChange::Discard(Box::new(found.row.clone())));
+                edit.finish(discard.unwrap_or_else(|| BundleChange::Delete(id.to_owned()))).await
             }
             [ConfigChange::Put { resource: AnyResource::VoicemailMessage(heard), .. }] if heard.id == id => {
                 for row in edit.rows.iter_mut().filter(|row| row.id() == id) {

@@ -101,7 +101,9 @@ async fn real_command(
         ConfigChange::Remove { .. } => true,
     };
     let changes = command.config_changes();
-    let Some(found) = found.filter(|_| changes.first().is_some_and(is_about_message)) else {
+    let Some(found) =
+        found.filter(|one| one.bundle.is_some() && changes.first().is_some_and(is_about_message))
+    else {
         return Some(command);
     };
     let is_removal = matches!(changes, [ConfigChange::Remove { .. }]);

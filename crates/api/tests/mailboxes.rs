@@ -61,6 +61,14 @@ async fn only_members_see_a_shared_message_until_one_forwards_it() {
         assert_eq!(node.send("POST", &forward, token, json!({"to": to})).await.status, status, "{to}");
     }
     assert_eq!(get(&node, &other, "messages").await.column("extension"), ["102"]);
+    node.request("DELETE", &format!("{ACME}/messages/a1"), &member, None, &[]).await;
+    for (token, status) in [(&other, 404), (&member, 204), (&member, 404)] {
+        assert_eq!(
+            node.request("POST", &format!("{ACME}/messages/a1/restore"), token, None, &[]).await.status,
+            status
+        );
+    }
+    assert_eq!(get(&node, &member, "messages/a1").await.status, 200);
     node.stop().await;
 }
 

@@ -16,8 +16,9 @@ use tandem_encoding::Record;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{DAY_MS, EXPIRED_PER_TICK_MAX};
 use crate::command::{Command, Principal};
+use crate::config::conditional::{ConditionalChanges, StoredVersion};
 use crate::config::restore::{restore, restore_partly};
-use crate::config::{Common, Extension, Kind};
+use crate::config::{Common, ConfigChange, Extension, Kind, VoicemailMessage};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -97,7 +98,7 @@ pub struct TrashEntry {
     /// The files that `rows` refer to.
     #[n(9)]
     pub(crate) files: Vec<FileHash>,
-    /// The user or token that deleted it. `None` after that person's erasure.
+    /// The user or token that deleted it. `None` for a phone, and after that person's erasure.
     #[n(10)]
     pub deleted_by: Option<Principal>,
 }
@@ -173,6 +174,27 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: TrashAc
     step.effects.push(Publication::Audit(format!("{verb} {} from the trash", entry.name())));
     let tenant = Some(entry.owner).filter(|owner| *owner != TenantId::PROVIDER);
     step.event(tenant, EventKind::Trash(action, entry.kind));
+    Ok(reply)
+}
+
+/// The command with which a phone deletes a message.
+pub fn discard_command(state: &State, tenant: TenantId, id: &str) -> Command {
+    let tenant = state.tenant_name(tenant);
+    let changes = vec![ConfigChange::remove::<VoicemailMessage>(tenant.as_str(), id)];
+    if legacy::drops_messages(state) {
+        return Command::Configure { changes };
+    }
+    let wanted = ConditionalChanges::new(StoredVersion::of(state, Kind::Tenant, &tenant, &tenant), changes);
+    Command::ConfigureIf(Box::new(ConditionalChanges { is_discard: true, ..wanted }))
+}
+
+/// Deletes messages for a person, even if a node has proposed that.
+pub(crate) fn discard(state: &mut State, step: &mut ApplyStep<'_>, changes: &[ConfigChange]) -> Outcome {
+    let before = state.clone();
+    let reply = state.configure(step, changes)?;
+    if matches!(step.principal, Principal::Node(_)) {
+        state.trash.keep_deleted(&before, &state.common, None, changes);
+    }
     Ok(reply)
 }
 
@@ -359,7 +381,7 @@ impl Trash {
         let rows = self.audio_by_age.range(first..).map(|(row, ())| *row);
         let old = rows.take_while(|(of, time, _)| *of == rule && *time < until).take(EXPIRED_PER_TICK_MAX);
         let keys: Vec<ItemKey> = old.map(|(_, _, key)| key).collect();
-        keys.into_iter().for_each(|key| self.remove_item(key));
+        keys.into_iter().for_each(|key| if key.1 == 0 { self.remove(key.0) } else { self.remove_item(key) });
     }
 
     fn insert(&mut self, entry: TrashEntry, items: Vec<TrashItem>) {

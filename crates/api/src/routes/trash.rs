@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 use tandem_state::config::{ConfigChange, Kind};
-use tandem_state::trash::{TrashAction, TrashEntry};
+use tandem_state::trash::{DeletedResource, TrashAction, TrashEntry};
 use tandem_state::{Reply, TenantId};
 use utoipa::IntoParams;
 
@@ -27,6 +27,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(purge_any), Access::OPERATOR, BodyLimit::None, ListKind::No);
     table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
     table.route(handler!(restore), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(restore_message), Access::USER, BodyLimit::None, ListKind::No);
     table.route(handler!(purge), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }
 
@@ -138,6 +139,30 @@ async fn purge(
     act(&api, request, Some(tenant.as_str()), TrashAction::Purge(id))
         .await
         .map(|done| NoContent { position: done.position })
+}
+
+/// Restore a deleted message
+///
+/// Brings a voicemail message or a fax back from the trash. Users can restore those of their own mailboxes.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/messages/{id}/restore", tag = "messages",
+    params(("tenant" = String, Path), ("id" = String, Path)),
+    responses((status = 204, description = "The message is restored")))]
+async fn restore_message(
+    api: Shared,
+    Path((tenant, message)): Path<(String, String)>,
+    WriteRequest { mut session, key }: WriteRequest,
+) -> Result<NoContent, Problem> {
+    session.view = api.consistent_view().await?;
+    let trash = &session.view.trash;
+    let is_meant = |id: &u64| match trash.items_of(*id).next().map(|item| &item.resource) {
+        Some(DeletedResource::VoicemailMessage(one)) => {
+            one.id == message && super::resources::is_visible(&session, &**one)
+        }
+        _ => false,
+    };
+    let id = trash.ids_of(session.tenant(&tenant)?.0).rfind(is_meant);
+    let id = id.ok_or_else(|| Problem::not_found(format!("the trash has no message {message}")))?;
+    Ok(NoContent { position: execute(&api, &session, key, TrashAction::Restore(id).into()).await?.position })
 }
 
 fn restored(CommandResult { position, reply }: CommandResult) -> JsonResponse<RestoredView> {

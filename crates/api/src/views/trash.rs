@@ -56,7 +56,12 @@ impl TrashEntryView {
             tenant: Some(entry.tenant.clone()).filter(|name| !name.is_empty()),
             kind: kind_name(entry.kind),
             key: entry.key.clone(),
-            display_name: resource.map(label_of).filter(|label| *label != entry.key).and_then(non_empty),
+            display_name: match resource {
+                Some(DeletedResource::VoicemailMessage(one)) => {
+                    Some(format!("{} → {}", one.from, one.extension))
+                }
+                _ => resource.map(label_of).filter(|label| *label != entry.key).and_then(non_empty),
+            },
             deleted: rfc3339(entry.deleted),
             deleted_by: entry.deleted_by.as_ref().map(|by| super::principal(state, by)),
             expires: rfc3339(entry.expires(state)),

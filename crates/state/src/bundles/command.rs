@@ -65,6 +65,9 @@ pub enum BundleChange {
     /// A user has heard the message with this ID.
     #[n(7)]
     Hear(#[n(1)] String),
+    /// Like `Reopen`, and deletes the message into the trash.
+    #[n(8)]
+    Discard(#[n(1)] Box<BundleRow>),
 }
 
 impl BundleChange {
@@ -85,7 +88,10 @@ impl BundleCommand {
             self.action,
             BundleAction::Replace(
                 _,
-                BundleChange::Delete(_) | BundleChange::Hear(_) | BundleChange::Transcribe(_)
+                BundleChange::Delete(_)
+                    | BundleChange::Hear(_)
+                    | BundleChange::Transcribe(_)
+                    | BundleChange::Discard(_)
             )
         )
     }
@@ -173,6 +179,13 @@ fn follow(
                 step,
                 &action,
             )?;
+        }
+        BundleChange::Discard(row) => {
+            require(is_usable)?;
+            row.put_into(state, tenant);
+            let removal =
+                crate::config::ConfigChange::remove::<VoicemailMessage>(state.tenant_name(tenant), row.id());
+            return crate::trash::discard(state, step, &[removal]);
         }
         BundleChange::Delete(id) | BundleChange::Hear(id) => {
             // The old index must not escape an erasure's list of files.

@@ -73,7 +73,7 @@ impl State {
             *self = before;
             step.effects.retain(|effect| crate::shares::is_event_of(&self.common, refusal, effect));
         } else {
-            self.trash.keep_deleted(&before, &self.common, step.principal, changes);
+            self.trash.keep_deleted(&before, &self.common, Some(step.principal), changes);
         }
         outcome
     }

@@ -27,11 +27,21 @@ pub struct ConditionalChanges {
     /// For an undo: the entries of the trash that return, each after the given number of changes.
     #[n(5, since = 6)]
     pub restores: Vec<(u32, u64)>,
+    /// A phone deletes a message into the trash, whatever else has changed.
+    #[n(6, since = 6)]
+    pub is_discard: bool,
 }
 
 impl ConditionalChanges {
     pub fn new(expected: StoredVersion, changes: Vec<ConfigChange>) -> ConditionalChanges {
-        ConditionalChanges { expected, changes, all_puts: None, phone: String::new(), restores: Vec::new() }
+        ConditionalChanges {
+            expected,
+            changes,
+            all_puts: None,
+            phone: String::new(),
+            restores: Vec::new(),
+            is_discard: false,
+        }
     }
 
     /// Also requires that each resource that the changes put is still as `state` has it.
@@ -99,6 +109,9 @@ pub(crate) fn configure_if(
     step: &mut ApplyStep<'_>,
     wanted: &ConditionalChanges,
 ) -> Outcome {
+    if wanted.is_discard {
+        return crate::trash::discard(state, step, &wanted.changes);
+    }
     let has_changed = |digest: [u8; 32]| digest != digest_of_puts(state, &wanted.changes);
     if !wanted.expected.is_current(state) || wanted.all_puts.is_some_and(has_changed) {
         return Err(Refusal::ResourceChanged);

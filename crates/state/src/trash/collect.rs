@@ -21,6 +21,8 @@ pub(super) const FILE_DIVISOR: u64 = 16;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kept {
     Always,
+    /// While the trash is less than half full, so that routine deletions displace no configuration.
+    WithRoom,
     /// Only along with its tenant, or with the resource that it belongs to.
     NotAlone,
     Never,
@@ -32,9 +34,9 @@ fn kept(kind: Kind) -> Kept {
         Kind::Token | Kind::Subscription | Kind::Mail | Kind::InstantMessage | Kind::ScheduledCall => {
             Kept::Never
         }
-        // A user who deletes a message or recording wants it gone. Imports replace rate tables and prompts as a
-        // routine.
-        Kind::VoicemailMessage | Kind::Recording | Kind::RateTable | Kind::SystemPrompt => Kept::NotAlone,
+        Kind::VoicemailMessage => Kept::WithRoom,
+        // A recording is deleted because it must not exist. Imports replace rate tables and prompts as a routine.
+        Kind::Recording | Kind::RateTable | Kind::SystemPrompt => Kept::NotAlone,
         // The trash would keep a number that the tenant has taken off its list.
         Kind::SmsOptOut => Kept::NotAlone,
         Kind::Addon
@@ -104,22 +106,26 @@ pub(crate) const KEPT_TABLES: [u64; 19] =
 
 impl Trash {
     /// Keeps what the changes of a command have removed from `before`. A node's own removals, such as those of
-    /// retention, are final.
+    /// retention, are final. `by` is `None` for a phone.
     pub(crate) fn keep_deleted(
         &mut self,
         before: &State,
         now: &Common,
-        by: &Principal,
+        by: Option<&Principal>,
         changes: &[ConfigChange],
     ) {
-        if legacy::predates_trash(now) || matches!(by, Principal::Node(_)) {
+        if legacy::predates_trash(now) || matches!(by, Some(Principal::Node(_))) {
             return;
         }
         let mut seen = BTreeSet::new();
         for change in changes {
             let ConfigChange::Remove { tenant, kind, key } = change else { continue };
             let has_moved = *kind == Kind::Number && now.find_did(key).is_some();
-            if has_moved || kept(*kind) != Kept::Always {
+            let is_kept = match kept(*kind) {
+                Kept::WithRoom => !legacy::drops_messages(now) && self.has_room(before, tenant),
+                other => other == Kept::Always,
+            };
+            if has_moved || !is_kept {
                 continue;
             }
             let tenant = if *kind == Kind::Tenant { key } else { tenant };
@@ -127,14 +133,13 @@ impl Trash {
                 && let Some((entry, items)) = collect(before, tenant, *kind, key)
             {
                 let owner = entry.owner;
-                self.insert(TrashEntry { deleted_by: Some(by.clone()), ..entry }, items);
+                self.insert(TrashEntry { deleted_by: by.cloned(), ..entry }, items);
                 if *kind != Kind::Tenant {
                     self.keep_share(before, owner);
                 }
             }
         }
-        let most = Share::TrashMb.terms_in(now).cluster.map_or(u64::MAX, |mib| u64::from(mib) * MIB);
-        while self.size > most {
+        while self.size > cluster_limit(now) {
             // A tenant that is larger than the limit stays until the next deletion.
             let Some(id) = self.entries.keys().next().copied().filter(|id| *id < self.last_id) else {
                 return;
@@ -143,16 +148,30 @@ impl Trash {
         }
     }
 
+    fn has_room(&self, state: &State, tenant: &str) -> bool {
+        let fits = |owner| self.sizes.get(&owner).copied().unwrap_or(0) < share_of(state, owner) / 2;
+        self.size < cluster_limit(state) / 2
+            && state.tenant_by_name(tenant).is_some_and(|(owner, _)| fits(owner))
+    }
+
     fn keep_share(&mut self, state: &State, owner: TenantId) {
-        let own = TenantShares::of(&state.common, &state.commerce, owner).limit(Share::TrashMb);
-        // The provider has the default of a tenant.
-        let share = u64::from(own.unwrap_or_else(|| Share::TrashMb.terms_in(state).standard)) * MIB;
+        let share = share_of(state, owner);
         while self.sizes.get(&owner).is_some_and(|size| *size > share) {
             let oldest = self.ids_of(owner).next();
             let Some(id) = oldest.filter(|id| *id < self.last_id) else { return };
             self.remove(id);
         }
     }
+}
+
+fn cluster_limit(common: &Common) -> u64 {
+    Share::TrashMb.terms_in(common).cluster.map_or(u64::MAX, |mib| u64::from(mib) * MIB)
+}
+
+/// The provider has the default of a tenant.
+fn share_of(state: &State, owner: TenantId) -> u64 {
+    let own = TenantShares::of(&state.common, &state.commerce, owner).limit(Share::TrashMb);
+    u64::from(own.unwrap_or_else(|| Share::TrashMb.terms_in(state).standard)) * MIB
 }
 
 fn collect(state: &State, tenant: &str, kind: Kind, key: &str) -> Option<(TrashEntry, Vec<TrashItem>)> {

@@ -4,3 +4,8 @@ crate::before_version! { 5:
     /// A deleted resource cannot be restored.
     pub(super) fn predates_trash;
 }
+
+crate::before_version! { 6:
+    /// A voicemail message or a fax that is deleted alone is gone.
+    pub(super) fn drops_messages;
+}

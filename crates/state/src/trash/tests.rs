@@ -160,7 +160,7 @@ fn a_restore_replaces_nothing_and_needs_its_tenant() {
 }
 
 #[test]
-fn single_messages_the_removals_of_nodes_and_those_before_version_5_are_final() {
+fn single_messages_at_version_5_the_removals_of_nodes_and_those_before_version_5_are_final() {
     let mut state = office();
     delete::<VoicemailMessage>(&mut state, "a");
     run(&mut state, propose(2, 90, configure(vec![ConfigChange::remove::<Extension>("acme", "101")])));
@@ -352,4 +352,23 @@ fn an_entry_names_who_deleted_it_until_that_person_is_erased() {
     assert_eq!(state.trash.entries[&1].deleted_by, Some(Principal::Token(email.into())));
     act(&mut state, PrivacyAction::Erase(ACME, "102".into()).into()).outcomes[0].clone().unwrap();
     assert_eq!(state.trash.entries[&1].deleted_by, None);
+}
+
+#[test]
+fn a_message_returns_whoever_has_deleted_it_until_retention_ends_it() {
+    let mut state = office().at_version(6);
+    let id = delete::<VoicemailMessage>(&mut state, "a");
+    restored(&mut state, id);
+    let by_phone = discard_command(&state, ACME, "a");
+    run(&mut state, propose(2, 90, by_phone));
+    assert!(state.find::<VoicemailMessage>(ACME, "a").is_none());
+    restored(&mut state, id + 1);
+    assert!(
+        state.find::<VoicemailMessage>(ACME, "a").unwrap().heard && state.speech.transcripts().len() == 1
+    );
+    delete::<VoicemailMessage>(&mut state, "a");
+    let rule: Retention = serde_json::from_value(json!({"name": "voicemail", "keep": "2d"})).unwrap();
+    change(&mut state, vec![ConfigChange::put("", rule)]);
+    wait(&mut state, 3 * DAY_MS);
+    assert!(state.trash.entries.is_empty() && !has_sound(&state));
 }

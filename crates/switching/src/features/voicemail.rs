@@ -72,11 +72,11 @@ pub(crate) fn update_command(state: &State, tenant: TenantId, id: &str, is_delet
     if !is_deleted && state.object_stores.is_in_failing_store(&state.counterparts, message.sound) {
         return None;
     }
-    let tenant = state.tenant(tenant)?.name.clone();
-    let change = match is_deleted {
-        true => ConfigChange::remove::<VoicemailMessage>(tenant, id),
-        false => ConfigChange::put(tenant, VoicemailMessage { heard: true, ..message.clone() }),
-    };
+    if is_deleted {
+        return Some(tandem_state::trash::discard_command(state, tenant, id));
+    }
+    let change =
+        ConfigChange::put(state.tenant_name(tenant), VoicemailMessage { heard: true, ..message.clone() });
     Some(Command::Configure { changes: vec![change] })
 }
 
