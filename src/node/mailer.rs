@@ -26,6 +26,6 @@ pub(crate) fn invitation(
     tandem_api::invitation_mail(cluster, view, owner, stored).map(|(token, mail)| (token, text_mail(mail)))
 }
 
-fn text_mail(LinkMail { id, sender, to, subject, text }: LinkMail) -> TextMail {
-    TextMail { id, sender, to, subject, text }
+fn text_mail(LinkMail { id, sender, from, to, subject, text }: LinkMail) -> TextMail {
+    TextMail { id, sender, from, to, subject, text }
 }

@@ -6,10 +6,14 @@ use std::sync::LazyLock;
 
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
+use serde_json::{Map, Value, json};
 use sha2::{Digest as _, Sha256};
+use tandem_state::config::Brand;
 
 use crate::problem::Problem;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::routes::tenants::brand;
 use crate::token::hex;
 
 /// Name and content of each file. Empty if the build machine had no Node.js.
@@ -56,6 +60,7 @@ pub fn has_console() -> bool {
 }
 
 const INDEX_PAGE: &str = "index.html";
+const MANIFEST: &str = "manifest.webmanifest";
 /// The Content Security Policy: only the console's own files run, and no site may frame it. `connect-src` is open
 /// because the browser phone and API requests go to any node.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; connect-src 'self' http: https: ws: wss:; style-src 'self' \
@@ -71,8 +76,26 @@ pub(crate) const SECURITY_HEADERS: [(HeaderName, &str); 4] = [
 const NOT_BUILT_PAGE: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Tandem</title>\
     <p>This binary was built without the console: install Node.js 20 or later and build it again.</html>";
 
-/// The fallback for paths that are not API routes: serves a static file, or `index.html` for a client-side route.
-pub(crate) async fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Response {
+/// The fallback for paths that are not API routes.
+pub(crate) async fn fallback(api: Shared, method: Method, uri: Uri, headers: HeaderMap) -> Response {
+    let is_manifest = method == Method::GET && uri.path().strip_prefix('/') == Some(MANIFEST);
+    let branded = is_manifest.then(|| branded_manifest(brand::at_host(&api.cluster.view(), &headers)?));
+    branded.flatten().unwrap_or_else(|| serve(method, uri, headers))
+}
+
+/// The web app's manifest with a brand's name, colour and icon.
+fn branded_manifest(brand: &Brand) -> Option<Response> {
+    let mut fields: Map<String, Value> = serde_json::from_slice(FILES.get(MANIFEST)?.content).ok()?;
+    fields.insert("name".to_owned(), json!(brand.name));
+    fields.extend(brand.color.iter().map(|color| ("theme_color".to_owned(), json!(color))));
+    let icon = brand.icon.as_ref().or(brand.logo.as_ref());
+    fields.extend(icon.map(|icon| ("icons".to_owned(), json!([{"src": icon, "sizes": "any"}]))));
+    let kind = [(header::CONTENT_TYPE, "application/manifest+json")];
+    Some((SECURITY_HEADERS, kind, Value::Object(fields).to_string()).into_response())
+}
+
+/// Serves a static file, or `index.html` for a client-side route.
+fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let path = uri.path().trim_start_matches('/');
     // A nested path may end in an e-mail address or a network, so a dot marks a file only at the top level.
     let is_file = path.starts_with("assets/") || (path.contains('.') && !path.contains('/'));
@@ -95,7 +118,7 @@ pub(crate) async fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Respo
 #[utoipa::path(get, path = "/v1/docs", tag = "health", security(()),
     responses((status = 200, description = "The API reference", body = String, content_type = "text/html")))]
 pub(crate) async fn api_reference(headers: HeaderMap) -> Response {
-    serve(Method::GET, Uri::from_static("/"), headers).await
+    serve(Method::GET, Uri::from_static("/"), headers)
 }
 
 /// Responds with 304 if the ETag matches, and otherwise with the file, Brotli-compressed if the browser accepts that.

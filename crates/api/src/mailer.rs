@@ -13,6 +13,8 @@ pub struct LinkMail {
     pub id: String,
     /// The sender's display name.
     pub sender: String,
+    /// The sender's address, if it is not the relay's.
+    pub from: Option<String>,
     /// The recipient's address.
     pub to: String,
     /// The subject.

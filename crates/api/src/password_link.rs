@@ -16,6 +16,7 @@ use tandem_state::config::{
     Brand, ConfigChange, Kind, MailRelay, Number, NumberTarget, Reference, Tenant, Token, User,
 };
 use tandem_state::names::fold;
+use tandem_state::tenants::{branded_sender, branded_url};
 use tandem_state::{State, TenantId};
 use tokio::sync::{Mutex, Semaphore};
 
@@ -225,8 +226,8 @@ impl PasswordLink {
         PasswordLink::compose(cluster, view, owner, Purpose::Invitation, token, &secret)
     }
 
-    /// The link is at this node's configured URL. The request's `Host` header is never used, because the client
-    /// controls it.
+    /// The link is at the URL of the user's brand, or of this node. The request's `Host` header is never used, because
+    /// the client controls it.
     fn compose(
         cluster: &Cluster,
         view: &State,
@@ -236,8 +237,15 @@ impl PasswordLink {
         secret: &str,
     ) -> Option<PasswordLink> {
         let (id, user) = (token.id.clone(), view.find::<User>(owner, &token.user)?);
-        let url = format!("{}/#reset={secret}", view.nodes.records().get(&cluster.node_id())?.api_url);
-        let brand = TokenIdentity::of(view, owner, &token).brand(view);
+        let identity = TokenIdentity::of(view, owner, &token);
+        let (brand, from) = (identity.brand(view), branded_sender(view, identity.owner));
+        // A reseller chooses its host, which must not get the links of the provider's operators.
+        let branded = branded_url(view, identity.owner)
+            .filter(|_| identity.role != tandem_state::config::UserRole::Operator);
+        let url = format!(
+            "{}/#reset={secret}",
+            branded.unwrap_or(&view.nodes.records().get(&cluster.node_id())?.api_url)
+        );
         let sender = brand.map_or(PRODUCT, |Brand { name, .. }| name).to_owned();
         let t = Locale::of_recipient(view, owner, &user.email);
         let mut more = String::new();
@@ -248,7 +256,7 @@ impl PasswordLink {
         Some(PasswordLink {
             token,
             url,
-            mail: LinkMail { id, sender, to: user.email.clone(), subject, text },
+            mail: LinkMail { id, sender, from, to: user.email.clone(), subject, text },
         })
     }
 

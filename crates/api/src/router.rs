@@ -45,7 +45,7 @@ pub(crate) fn router(api: Api) -> Router {
         .merge(crate::routes::phones::provision::old_path::routes())
         .merge(crate::manual::routes())
         .merge(crate::challenges::routes(&api.cluster))
-        .fallback(console::serve)
+        .fallback(console::fallback)
         .method_not_allowed_fallback(|method: Method| async move {
             Problem::method_not_allowed(format!("{method} is not allowed on this path; see the Allow header"))
         })
@@ -53,7 +53,7 @@ pub(crate) fn router(api: Api) -> Router {
         .with_state(api)
 }
 
-/// Allows CORS requests from the cluster's own nodes and sign-up pages, because a console calls all nodes.
+/// Allows CORS requests from the cluster's own nodes, sign-up pages and brands, because a console calls all nodes.
 fn cors_layer(api: &Api) -> CorsLayer {
     let cluster = api.cluster.clone();
     let is_node = move |origin: &HeaderValue, _: &Parts| {
@@ -61,6 +61,12 @@ fn cors_layer(api: &Api) -> CorsLayer {
         let mut pages = view.all_of::<tandem_state::config::SignupPage>(tandem_state::TenantId::PROVIDER);
         view.nodes.records().values().any(|node| origin_of(&node.api_url).as_bytes() == origin)
             || pages.any(|page| !page.url.is_empty() && page.url.as_bytes() == origin)
+            || view
+                .config()
+                .tenants
+                .values()
+                .filter_map(|one| one.brand.as_ref()?.url.as_ref())
+                .any(|url| url.as_bytes() == origin)
     };
     CorsLayer::new()
         .allow_origin(AllowOrigin::predicate(is_node))

@@ -165,6 +165,42 @@ async fn customers_see_their_resellers_brand_in_sessions_and_mail() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_brand_holds_from_the_invitation_on() {
+    let (node, rita) = with_shop().await;
+    node.apply(json!({
+        "mail_relays": [{"name": "main", "server": "smtp://127.0.0.1", "from": "pbx@provider.example"}],
+        "tenants": [{"name": "shop", "users": [{"email": "sam@shop.example"}]}],
+    }))
+    .await;
+    let set = async |body: Value| node.send("PUT", "/v1/tenants/globex/brand", &rita, body).await;
+    for (field, value) in [
+        ("url", "https://notglobex.example"),
+        ("url", "https://a.example?.globex.example"),
+        ("mail_from", "pbx@provider.example"),
+    ] {
+        assert_eq!(set(json!({"name": "Voice", field: value})).await.body["field"], field, "{value}");
+    }
+    let brand =
+        json!({"name": "Voice", "url": "https://My.globex.example/", "mail_from": "help@globex.example"});
+    assert_eq!(set(brand.clone()).await.status, 200);
+    assert_eq!(
+        node.send("PUT", "/v1/tenants/acme/brand", &node.operator, brand).await.status,
+        422,
+        "the host is taken"
+    );
+    assert_eq!(set(json!({"name": "Globex Voice"})).await.body["url"], "https://my.globex.example");
+    node.request("POST", "/v1/tenants/shop/users/sam@shop.example/invitation", &rita, None, &[]).await;
+    let mail = node.mailbox.wait_for(1).await.remove(0);
+    assert!(mail.text.contains("https://my.globex.example/#reset="), "{}", mail.text);
+    assert_eq!(mail.from.as_deref(), Some("help@globex.example"));
+    for (host, name) in [("my.globex.example:8443", "Globex Voice"), ("provider.example", "")] {
+        let request = format!("GET /v1/brand HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n");
+        assert_eq!(node.raw(request.as_bytes()).await.body["name"], name);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_brand_survives_a_put_of_its_tenant_and_round_trips_in_an_apply_file() {
     let node = Node::with_tenants().await;
     let path = "/v1/tenants/acme/brand";

@@ -213,7 +213,8 @@ fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
         true => view.tenant_label(call.tenant),
         false => view.tenant_name(call.tenant),
     };
-    TextMail { id, sender, to: to.to_owned(), subject, text: text(t, view, call, location) }
+    // The relay's own address is the one that it is sure to accept.
+    TextMail { id, sender, from: None, to: to.to_owned(), subject, text: text(t, view, call, location) }
 }
 
 fn text(t: Locale, view: &State, call: &EmergencyCall, location: &str) -> String {

@@ -113,6 +113,9 @@ async fn send(
     let (Mails { timed_out, rejections }, id) = (mails, &mail.message);
     let (cluster, view, key) = (egress.cluster(), egress.cluster().view(), &(tenant, id.clone()));
     let Some(content) = compose(cluster, &view, tenant, mail).await? else { return Ok(()) };
+    // A reseller's own invoice is not from its brand.
+    let owner = if mail.invoice().is_some() { view.reseller(tenant) } else { Some(tenant) };
+    let branded = owner.and_then(|owner| tandem_state::tenants::branded_sender(&view, owner));
     let mut errors = Vec::new();
     let (mut relays, demoted) =
         (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), timed_out.names());
@@ -123,7 +126,7 @@ async fn send(
             continue;
         }
         let Content { id: message_id, sender, subject, text, attachments } = content.clone();
-        let (from, to) = (relay.from.clone(), mail.to.clone());
+        let (from, to) = (branded.clone().unwrap_or_else(|| relay.from.clone()), mail.to.clone());
         let email = Email { id: message_id, from, from_name: sender, to, subject, text, attachment: None };
         match submit(egress, relay, email, attachments, timeout).await {
             Ok(()) => {

@@ -73,7 +73,9 @@ fn compose(reader: &Reader<'_>, id: u64, topic: &Topic) -> Option<TextMail> {
     let Notice { subject, paragraphs } = notice(&reader.with_locale(t), topic)?;
     let sender = if is_for_supplier(topic) { provider_name(reader) } else { reader.brand().to_owned() };
     let text = format!("{}\n\n{}\n\n{sender}\n", t.tr("Hello,"), paragraphs.join("\n\n"));
-    Some(TextMail { id: format!("notice-{id}"), sender, to: to.to_owned(), subject, text })
+    let seller = reader.view.reseller(reader.id).filter(|_| !is_for_supplier(topic));
+    let from = seller.and_then(|seller| tandem_state::tenants::branded_sender(reader.view, seller));
+    Some(TextMail { id: format!("notice-{id}"), sender, from, to: to.to_owned(), subject, text })
 }
 
 fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {

@@ -134,6 +134,7 @@ fn release_mail(view: &State, supplier: &NumberSupplier, number: &str, released_
     TextMail {
         id: format!("release-{}-{released_ms}", number.trim_start_matches('+')),
         sender: provider.map_or("Number management", String::as_str).to_owned(),
+        from: None,
         to: supplier.email.clone(),
         subject: format!("Release of {number}"),
         text: format!("Please release the number {number} from our account, and stop charging for it.\n"),

@@ -27,7 +27,7 @@ pub use action::CertificateAction;
 pub(crate) use action::apply;
 pub use budget::PlacedOrder;
 pub use takeover::requestable_names;
-pub(crate) use takeover::{follow_change, remove_taken_names};
+pub(crate) use takeover::{follow_change, providers_names, remove_taken_names};
 
 /// The most names of one node.
 pub const NODE_NAMES_MAX: usize = 16;
@@ -167,11 +167,11 @@ pub fn normalize_name(written: &str) -> String {
 }
 
 /// The host of a URL, without its port.
-fn host_of(url: &str) -> &str {
+pub(crate) fn host_of(url: &str) -> &str {
     url.split('/').nth(2).and_then(|authority| authority.split(':').next()).unwrap_or_default()
 }
 
-/// The names that a tenant's configuration gives it: its domain, its aliases, and the hosts of its sign-up pages.
+/// The names that a tenant's configuration gives it: its domain, its aliases, and the hosts of its brand and pages.
 /// Only an operator sets a page's host, but a reseller chooses its customers' domains, so the page keeps its host.
 fn eligible_names(common: &Common, tenant: TenantId) -> Vec<String> {
     let Some(config) = common.tenant(tenant) else { return Vec::new() };
@@ -181,7 +181,11 @@ fn eligible_names(common: &Common, tenant: TenantId) -> Vec<String> {
         pages.map(|page| host_of(&page.url).to_ascii_lowercase()).collect()
     };
     let foreign = hosts(false);
-    let own = std::iter::once(&config.domain).chain(config.aliases()).filter(|name| !foreign.contains(*name));
+    let branded = config.brand.as_ref().and_then(|brand| brand.host()).map(str::to_owned);
+    let own = std::iter::once(&config.domain)
+        .chain(config.aliases())
+        .chain(&branded)
+        .filter(|name| !foreign.contains(*name));
     let mut names: Vec<String> =
         own.cloned().chain(hosts(true)).filter(|name| is_certificate_name(name)).collect();
     names.sort();

@@ -24,8 +24,7 @@ pub(crate) mod user;
 use crate::config::{Common, Extension, Kind, Reference, Tenant, Token};
 use crate::ids::TenantId;
 
-pub use brand::brand_for;
-pub use brand::seller_brand;
+pub use brand::{brand_for, branded_sender, branded_url, seller_brand};
 pub use pin_failures::PinFailures;
 
 impl Common {

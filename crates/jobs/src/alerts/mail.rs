@@ -32,7 +32,7 @@ pub(super) fn compose(id: String, to: &str, (view, node): (&State, &str), change
     });
     let end = format!("Node {node} has sent this e-mail to all operators. The console lists all alerts.\n");
     let text = paragraphs.chain([end]).collect();
-    TextMail { id, sender: "Tandem".to_owned(), to: to.to_owned(), subject, text }
+    TextMail { id, from: None, sender: "Tandem".to_owned(), to: to.to_owned(), subject, text }
 }
 
 const CLEARED: &str = "Cleared";

@@ -17,8 +17,10 @@ const TIMEOUT: Duration = Duration::from_secs(8);
 pub struct TextMail {
     /// A unique value for the `Message-ID`.
     pub id: String,
-    /// The sender's display name. The address is the relay's.
+    /// The sender's display name.
     pub sender: String,
+    /// The sender's address, if it is not the relay's.
+    pub from: Option<String>,
     /// The recipient's address.
     pub to: String,
     /// The subject.
@@ -29,10 +31,11 @@ pub struct TextMail {
 
 impl TextMail {
     fn via(&self, relay: &MailRelay) -> Email {
-        let TextMail { id, sender, to, subject, text } = self.clone();
-        let domain = relay.from.rsplit('@').next().unwrap_or_default();
+        let TextMail { id, sender, from, to, subject, text } = self.clone();
+        let from = from.unwrap_or_else(|| relay.from.clone());
+        let domain = from.rsplit('@').next().unwrap_or_default();
         let id = format!("<{id}@{domain}>");
-        Email { id, from: relay.from.clone(), from_name: sender, to, subject, text, attachment: None }
+        Email { id, from, from_name: sender, to, subject, text, attachment: None }
     }
 
     /// Submits the mail to the first relay that accepts it.

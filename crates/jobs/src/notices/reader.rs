@@ -37,7 +37,7 @@ pub(super) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// `None` if the tenant was removed. Links lead to its sign-up page's URL, or else to `node_url`.
+    /// `None` if the tenant was removed. Links lead to the URL of its brand or sign-up page, or else to `node_url`.
     pub(super) fn new(view: &'a State, id: TenantId, node_url: &'a str) -> Option<Reader<'a>> {
         let page = view
             .commerce
@@ -45,7 +45,13 @@ impl<'a> Reader<'a> {
             .map(|page| page.url.as_str())
             .filter(|url| !url.is_empty());
         let (tenant, t) = (view.tenant(id)?, Locale::default());
-        Some(Reader { view, id, tenant, t, console: page.unwrap_or(node_url) })
+        Some(Reader {
+            view,
+            id,
+            tenant,
+            t,
+            console: tandem_state::tenants::branded_url(view, id).or(page).unwrap_or(node_url),
+        })
     }
 
     pub(super) fn with_locale(&self, t: Locale) -> Reader<'a> {

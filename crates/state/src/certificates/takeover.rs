@@ -9,7 +9,7 @@ use crate::ids::TenantId;
 use crate::tables::{Effect, ResourceChange, State};
 
 /// The names by which phones, browsers or Teams reach the nodes, and those that the provider keeps certified.
-pub(super) fn providers_names(state: &State) -> BTreeSet<String> {
+pub(crate) fn providers_names(state: &State) -> BTreeSet<String> {
     let mut names: Vec<&str> = Vec::new();
     for node in state.nodes.records().values() {
         names.extend([node.sip_advertise.as_str(), host_of(&node.api_url)]);

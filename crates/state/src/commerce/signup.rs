@@ -178,6 +178,12 @@ impl Resource for SignupPage {
         if self.account.rate_deck.is_empty() {
             return Err(ValidationError::new("account", reason!(Required, "needs a `rate_deck`")));
         }
+        if self.brand.as_ref().is_some_and(|brand| brand.url.is_some()) {
+            return Err(ValidationError::new(
+                "brand",
+                reason!(NotApplicable, "must leave `url` to the page"),
+            ));
+        }
         Tenant { brand: self.brand.clone(), ..self.tenant("new") }.check().map_err(own_error)?;
         if self.dial_rules.emergency.is_empty() {
             return Err(ValidationError::new(
@@ -191,7 +197,7 @@ impl Resource for SignupPage {
     fn complete(&mut self, _: Option<&Self>, _: &str, edge: &dyn ResourceEnv) -> Result<(), ValidationError> {
         self.url = self.url.trim_end_matches('/').to_ascii_lowercase();
         self.sip_domain.make_ascii_lowercase();
-        self.brand = self.brand.take().and_then(|brand| brand.normalized()).map(Box::new);
+        self.brand = self.brand.take().and_then(|brand| brand.normalized(None)).map(Box::new);
         self.tenant("new").complete(None, "", edge)
     }
 
@@ -246,6 +252,12 @@ impl Common {
     /// The sign-up page for the `Host` header of a request.
     pub fn signup_page_at(&self, host: &str) -> Option<&SignupPage> {
         let claimed = |host: &str| self.index().claims.get(&(Kind::SignupPage, host.to_ascii_lowercase()));
+        // A brand's host must not lead to another seller's shop.
+        if claimed(host).is_none()
+            && let Some(seller) = Brand::owner_of(self, host.split(':').next()?)
+        {
+            return self.all_of::<SignupPage>(TenantId::PROVIDER).find(|page| page.reseller == seller.name);
+        }
         claimed(host).or_else(|| claimed("*")).and_then(|(owner, name)| self.find(*owner, name))
     }
 }

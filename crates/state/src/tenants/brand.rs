@@ -8,9 +8,12 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{DISPLAY_NAME_MAX, LOGO_BYTES_MAX};
+use crate::certificates::{host_of, providers_names};
 use crate::commerce::Commerce;
-use crate::config::{Common, SignupPage, ValidationError};
+use crate::config::credentials::check_url;
+use crate::config::{Common, SignupPage, Tenant, ValidationError, check_email};
 use crate::ids::TenantId;
+use crate::tables::State;
 
 /// The name, colour and logo that the console shows to a tenant's users and to those of its customers.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -27,15 +30,67 @@ pub struct Brand {
     /// Example: `"data:image/svg+xml;base64,PHN2Zy8+"`.
     #[n(3)]
     pub logo: Option<String>,
+    /// Icon. A square image for the browser's tab and the installed web app, in the form of the logo. If omitted, it
+    /// keeps its value; an empty string removes it. Example: `"data:image/svg+xml;base64,PHN2Zy8+"`.
+    #[n(4, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub icon: Option<String>,
+    /// Console URL. Its host shows the brand before the login, and links in e-mails lead there. A sign-up page has its
+    /// own `url` instead. If omitted, it keeps its value; an empty string removes it.
+    /// Example: `"https://my.partner.example"`.
+    #[n(5, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub url: Option<String>,
+    /// Mail sender. The `From` address of e-mails to the brand's users, in place of the relay's. If omitted, it keeps
+    /// its value; an empty string removes it. Example: `"service@partner.example"`.
+    #[n(6, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mail_from: Option<String>,
 }
 
 impl Brand {
-    /// Drops empty values. Returns `None` if nothing is left.
-    pub fn normalized(self) -> Option<Brand> {
+    /// Drops empty values, and keeps the omitted ones that earlier programs do not know. `None` if nothing is left.
+    pub fn normalized(self, former: Option<&Brand>) -> Option<Brand> {
         let given = |value: Option<String>| value.filter(|text| !text.is_empty());
-        let brand =
-            Brand { name: self.name.trim().to_owned(), color: given(self.color), logo: given(self.logo) };
+        let former = former.filter(|_| !self.name.trim().is_empty()).cloned().unwrap_or_default();
+        let brand = Brand {
+            name: self.name.trim().to_owned(),
+            color: given(self.color),
+            logo: given(self.logo),
+            icon: given(self.icon.or(former.icon)),
+            url: given(self.url.or(former.url)).map(|url| url.trim_end_matches('/').to_ascii_lowercase()),
+            mail_from: given(self.mail_from.or(former.mail_from)),
+        };
         (brand != Brand::default()).then_some(brand)
+    }
+
+    /// The host of the console URL, without a port.
+    pub fn host(&self) -> Option<&str> {
+        self.url.as_deref().map(host_of)
+    }
+
+    /// The tenant whose brand has this host.
+    pub fn owner_of<'a>(common: &'a Common, host: &str) -> Option<&'a Tenant> {
+        let has_host = |brand: &Brand| brand.host().is_some_and(|own| own.eq_ignore_ascii_case(host));
+        common.config().tenants.values().find(|tenant| tenant.brand.as_deref().is_some_and(has_host))
+    }
+
+    /// Refuses a new host that belongs to somebody else.
+    pub(super) fn check_host(&self, state: &State, tenant: &str) -> Result<(), ValidationError> {
+        let Some(host) = self.host() else { return Ok(()) };
+        let mut pages = state.all_of::<SignupPage>(TenantId::PROVIDER).filter(|page| page.reseller != tenant);
+        let is_taken = match Brand::owner_of(state, host) {
+            Some(owner) => owner.name != tenant,
+            None => {
+                providers_names(state).contains(host)
+                    || pages.any(|page| host_of(&page.url).eq_ignore_ascii_case(host))
+            }
+        };
+        if is_taken {
+            Err(ValidationError::new("brand", reason!(Duplicate, "has a `url` whose host is in use")))
+        } else {
+            Ok(())
+        }
     }
 
     /// Validates the brand. The error names the brand's own field.
@@ -50,6 +105,17 @@ impl Brand {
                 reason!(BadFormat, "must be # and six hexadecimal digits, such as #0b7285"),
             ));
         }
+        let url = self.url.as_deref().unwrap_or_default();
+        check_url("url", url)?;
+        let is_plain = |rest: &str| rest.bytes().all(|b| b.is_ascii_alphanumeric() || b".-:".contains(&b));
+        if url.split_once("://").is_some_and(|(_, rest)| !is_plain(rest)) {
+            return Err(ValidationError::new(
+                "url",
+                reason!(BadUrl, "must have only a host, as in https://my.example.com"),
+            ));
+        }
+        self.mail_from.iter().try_for_each(|from| check_email("mail_from", from))?;
+        self.icon.as_deref().map_or(Ok(()), check_logo).map_err(|why| ValidationError::new("icon", why))?;
         self.logo.as_deref().map_or(Ok(()), check_logo).map_err(|why| ValidationError::new("logo", why))
     }
 }
@@ -91,6 +157,27 @@ pub fn seller_brand<'a>(common: &'a Common, commerce: &'a Commerce, tenant: Tena
     let of = |id| common.tenant(id)?.brand.as_deref();
     let page = || common.find::<SignupPage>(TenantId::PROVIDER, &commerce.customer(tenant).signup_page);
     page().and_then(|page| page.brand.as_deref()).or_else(|| of(common.reseller(tenant)?))
+}
+
+/// The first value of a setting in the brands of the tenant, its sign-up page and its reseller.
+fn inherited(state: &State, tenant: TenantId, setting: fn(&Brand) -> Option<&str>) -> Option<&str> {
+    let of = |id| state.tenant(id)?.brand.as_deref();
+    let brands =
+        [of(tenant), seller_brand(state, &state.commerce, tenant), state.reseller(tenant).and_then(of)];
+    brands.into_iter().flatten().find_map(setting)
+}
+
+/// The URL at which a tenant's users see their brand before the login, if there is one.
+pub fn branded_url(state: &State, tenant: TenantId) -> Option<&str> {
+    let page = state.commerce.signup_page_of(state, tenant);
+    let page =
+        page.filter(|page| !page.url.is_empty() && (page.brand.is_some() || !page.reseller.is_empty()));
+    inherited(state, tenant, |brand| brand.url.as_deref()).or(page.map(|page| page.url.trim_end_matches('/')))
+}
+
+/// The sender's address of the e-mails to a tenant's users, if it is not the relay's.
+pub fn branded_sender(state: &State, tenant: TenantId) -> Option<String> {
+    inherited(state, tenant, |brand| brand.mail_from.as_deref()).map(str::to_owned)
 }
 
 #[cfg(test)]

@@ -425,7 +425,7 @@ impl Resource for Tenant {
         let former_speech = former.and_then(|former| former.speech.as_deref());
         self.speech = crate::config::SpeechSettings::completed(self.speech.take(), former_speech);
         self.brand = match self.brand.take() {
-            Some(given) => given.normalized().map(Box::new),
+            Some(given) => given.normalized(former.and_then(|former| former.brand.as_deref())).map(Box::new),
             None => former.and_then(|former| former.brand.clone()),
         };
         let opened = former.and_then(|former| former.account.as_ref()).map(|terms| terms.balance);
@@ -488,6 +488,7 @@ impl Resource for Tenant {
     fn check_against_state(&self, state: &State, own: crate::ids::TenantId) -> Result<(), ValidationError> {
         feature_codes::check_against_state(self, state, own)?;
         crate::commerce::cutover::check_reseller(state, self)?;
+        self.brand.iter().try_for_each(|brand| brand.check_host(state, &self.name))?;
         self.account.as_deref().map_or(Ok(()), |terms| terms.check_against_state(state, &self.currency))?;
         let former = state.tenant_by_name(&self.name);
         if let Some((id, former)) = former.filter(|(_, former)| former.currency != self.currency) {

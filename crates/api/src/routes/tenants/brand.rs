@@ -1,7 +1,11 @@
 //! A reseller's branding (white label).
 
+use axum::http::{HeaderMap, header};
+use tandem_callflow::reason;
 use tandem_state::config::{Brand, Tenant};
+use tandem_state::{State, TenantId};
 
+use crate::api::Api;
 use crate::change::JsonRequest;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
@@ -13,6 +17,7 @@ use crate::routes::resources::edit;
 use crate::session::Session;
 
 pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(of_host), Access::Public, BodyLimit::None, ListKind::No);
     table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(put), Access::RESELLER, BodyLimit::JSON, ListKind::No);
 }
@@ -33,7 +38,7 @@ pub(crate) async fn show(
 /// Set a tenant's brand
 ///
 /// Replaces the brand that the tenant's users and those of its customers see. An empty object removes it. A reseller
-/// can set only the brand of its own tenant.
+/// can set only the brand of its own tenant, with a `url` and a `mail_from` within its domain or an alias.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/brand", tag = "tenants", params(("tenant" = String, Path)),
     request_body = Brand, responses((status = 200, body = Brand)))]
 pub(crate) async fn put(
@@ -41,15 +46,68 @@ pub(crate) async fn put(
     Path(name): Path<String>,
     JsonRequest { session, key, body }: JsonRequest<Brand>,
 ) -> Result<JsonResponse<Brand>, Problem> {
-    let brand = body.normalized();
     let change = |session: &Session| -> Result<Tenant, Problem> {
         let (id, tenant) = session.tenant(&name)?;
         if !session.is_operator() && session.identity.owner != id {
             return Err(Problem::forbidden("a reseller can set only the brand of its own tenant"));
         }
+        let brand = body.clone().normalized(tenant.brand.as_deref());
         brand.as_ref().map_or(Ok(()), Brand::check)?;
-        Ok(Tenant { brand: brand.clone().map(Box::new), ..tenant.clone() })
+        brand.iter().filter(|_| !session.is_operator()).try_for_each(|brand| check_domains(tenant, brand))?;
+        Ok(Tenant { brand: brand.map(Box::new), ..tenant.clone() })
     };
-    let (position, _) = edit(&api, session, key, &name, change).await?.into_value();
-    Ok(JsonResponse::ok(position, brand.unwrap_or_default()))
+    let (position, tenant) = edit(&api, session, key, &name, change).await?.into_value();
+    Ok(JsonResponse::ok(position, *tenant.brand.unwrap_or_default()))
+}
+
+/// The provider vouches for a tenant's domains. With any other, a reseller could pose as the provider.
+fn check_domains(tenant: &Tenant, brand: &Brand) -> Result<(), Problem> {
+    let domains = |brand: &Brand| {
+        [brand.host(), brand.mail_from.as_deref().and_then(|from| from.rsplit('@').next())]
+            .map(|name| name.map(str::to_ascii_lowercase))
+    };
+    let former = tenant.brand.as_deref().map(domains).unwrap_or_default();
+    let is_own = |name: &String| {
+        let mut own = std::iter::once(&tenant.domain).chain(tenant.aliases());
+        own.any(|own| name == own || name.ends_with(&format!(".{own}")))
+    };
+    for ((field, new), old) in ["url", "mail_from"].into_iter().zip(domains(brand)).zip(former) {
+        if new != old && !new.as_ref().is_none_or(is_own) {
+            let why = reason!(
+                NotAllowed,
+                "must be within {}; your provider can enter another domain",
+                tenant.domain
+            );
+            return Err(Problem::refused_value(field, &why));
+        }
+    }
+    Ok(())
+}
+
+/// The brand of the request's host. The `Host` header only selects it.
+pub(crate) fn at_host<'a>(view: &'a State, headers: &HeaderMap) -> Option<&'a Brand> {
+    let host = headers.get(header::HOST)?.to_str().ok()?;
+    let page = view.signup_page_at(host).filter(|page| page.host().eq_ignore_ascii_case(host));
+    let of_page = page.and_then(|page| {
+        page.brand.as_deref().or_else(|| view.tenant_by_name(&page.reseller)?.1.brand.as_deref())
+    });
+    of_page.or_else(|| Brand::owner_of(view, host.split(':').next()?)?.brand.as_deref())
+}
+
+/// The address of the console for a tenant's users.
+pub(crate) fn console_of(api: &Api, tenant: TenantId) -> String {
+    let view = api.cluster.view();
+    let other =
+        || crate::routes::commerce::payments::console_url(api, view.commerce.signup_page_of(&view, tenant));
+    tandem_state::tenants::branded_url(&view, tenant).map_or_else(other, str::to_owned)
+}
+
+/// Get the brand of a host
+///
+/// Returns the brand that the login page shows at the request's host. Its `name` is empty if there is none. No token is
+/// required.
+#[utoipa::path(get, path = "/v1/brand", tag = "tenants", security(()), responses((status = 200, body = Brand)))]
+async fn of_host(api: Shared, headers: HeaderMap) -> JsonResponse<Brand> {
+    let view = api.cluster.view();
+    JsonResponse::ok(view.position, at_host(&view, &headers).cloned().unwrap_or_default())
 }

@@ -94,7 +94,14 @@ pub(super) fn mail(
             &format!("{console}/signup#confirm={}", sign(&api.cluster, &claims)),
         )
     };
-    Ok(LinkMail { id, sender, to, subject, text })
+    Ok(LinkMail {
+        id,
+        sender,
+        from: brand(view, page).and_then(|brand| brand.mail_from.clone()),
+        to,
+        subject,
+        text,
+    })
 }
 
 fn confirmation(t: Locale, service: &str, warning: &str, url: &str) -> (String, String) {
