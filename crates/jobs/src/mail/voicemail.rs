@@ -44,6 +44,14 @@ pub(super) fn compose(
     let is_personal = state.extension(id, &message.extension).is_some();
     let code =
         CodeTable::of(state, id).code(if is_personal { Feature::Voicemail } else { Feature::MailboxLogin });
+    let shared = state
+        .find::<tandem_state::config::SharedMailbox>(id, &message.extension)
+        .filter(|one| !one.name.is_empty());
+    let named = shared.map(|one| VoicemailMessage {
+        extension: format!("{} ({})", one.name, one.number),
+        ..message.clone()
+    });
+    let message = named.as_ref().unwrap_or(message);
     let stamp = at.strftime("%Y-%m-%d-%H%M");
     let (sender, file, (subject, text)) = match message.pages {
         0 => (
