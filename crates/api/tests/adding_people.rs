@@ -163,3 +163,28 @@ async fn an_administrator_sees_the_parts_of_a_street_before_a_location_is_saved(
     ];
     assert_eq!(found, ["20", "a", "Mill Lane", "Unit 5"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_sets_mobiles_roles_and_memberships_and_only_notes_unknown_ones() {
+    let (node, admin) = with_office().await;
+    let lists = json!({"name": "acme", "queues": [{"name": "desk"}], "ring_groups": [{"name": "sales", "members": [{"to": "101"}]}]});
+    node.apply(json!({"tenants": [lists]})).await;
+    let file = "Extension,Name,Email,Mobile,Role,Group,Queue\n\
+        201,Ida Ash,ida@acme.example,07700 900123,supervisor,Sales,desk\n\
+        202,Joe Elm,joe@acme.example,ask Ida,Supervisor,Workshop,Desk\n";
+    let done = import(&node, &admin, "?no_mail=true", file).await;
+    assert!(done.text.contains("Workshop, which is no ring group"), "{}", done.text);
+    for (path, field, expected) in [
+        ("extensions/201", "/mobile", "+447700900123"),
+        ("users/ida@acme.example", "/role", "supervisor"),
+        ("users/joe@acme.example", "/role", "user"),
+        ("queues/desk", "/agents/1/extension", "202"),
+        ("ring-groups/sales", "/members/1/to", "201"),
+    ] {
+        assert_eq!(
+            node.get(&format!("/v1/tenants/acme/{path}")).await.body.pointer(field),
+            Some(&json!(expected))
+        );
+    }
+    node.stop().await;
+}

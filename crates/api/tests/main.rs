@@ -40,6 +40,7 @@ mod provision;
 mod quality_reports;
 mod reconciliation;
 mod references;
+mod removing_people;
 mod reports;
 mod resellers;
 mod ring_groups;

@@ -21,6 +21,10 @@ enum Field {
     Model,
     Did,
     Location,
+    Mobile,
+    Role,
+    Groups,
+    Queues,
 }
 
 const SCHEMA: Schema<Field> = Schema {
@@ -71,6 +75,14 @@ const SCHEMA: Schema<Field> = Schema {
              numerodirect numerodirecto",
         ),
         (Field::Location, "location", "location | site branch standort emplacement ubicacion sede"),
+        (
+            Field::Mobile,
+            "mobile",
+            "mobile | mobilenumber mobilephone cell cellphone handy mobil portable movil",
+        ),
+        (Field::Role, "role", "role"),
+        (Field::Groups, "groups", "ringgroup ringgroups | group groups"),
+        (Field::Queues, "queues", "queue queues"),
     ],
     keys: &[Field::Extension, Field::Email],
     options: &[],
@@ -94,6 +106,9 @@ const ACTIVE: &str = "active aktiv enabled current employed employee fulltime pa
 /// Words in the header of a column with the day on which a person leaves.
 const LEAVING: &str = "leaving leave left termination terminated exit end austritt austrittsdatum";
 
+/// The most groups, and the most queues, that a row names.
+const LIST_MAX: usize = 50;
+
 /// One row of a list. Values that the row omits are empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Person {
@@ -106,6 +121,10 @@ pub struct Person {
     pub model: String,
     pub did: String,
     pub location: String,
+    pub mobile: String,
+    pub role: String,
+    pub groups: Vec<String>,
+    pub queues: Vec<String>,
 }
 
 /// Reads a list of people. The caller validates the values.
@@ -196,6 +215,15 @@ fn person<'a>(layout: &Layout<'a, Field>, row: Row<'a>) -> Person {
         "-" | "–" | "—" | "n/a" | "N/A" => "",
         text => text,
     };
+    let list = |field| {
+        cell(field)
+            .split([',', ';'])
+            .map(str::trim)
+            .filter(|name| !name.is_empty())
+            .take(LIST_MAX)
+            .map(str::to_owned)
+            .collect()
+    };
     Person {
         line: row.line(),
         extension: extension(cell(Field::Extension)).to_owned(),
@@ -206,6 +234,10 @@ fn person<'a>(layout: &Layout<'a, Field>, row: Row<'a>) -> Person {
         model: cell(Field::Model).to_owned(),
         did: whole_number(cell(Field::Did)).to_owned(),
         location: cell(Field::Location).to_owned(),
+        mobile: cell(Field::Mobile).to_owned(),
+        role: cell(Field::Role).to_owned(),
+        groups: list(Field::Groups),
+        queues: list(Field::Queues),
     }
 }
 

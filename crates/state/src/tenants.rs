@@ -9,6 +9,7 @@ pub(crate) mod extension;
 pub(crate) mod feature_codes;
 pub(crate) mod forwarding;
 pub(crate) mod key_layout;
+pub mod leaver;
 pub mod legacy;
 pub(crate) mod outbound_rules;
 pub(crate) mod password;

@@ -1,13 +1,16 @@
 //! Adds people, from a form or from a table. A person is an extension with voicemail and a user, and can have a desk
 //! phone, a DID and a location.
 
+mod memberships;
 mod plan;
+mod removal;
 mod welcome;
 
 use serde::Deserialize;
 use tandem_sheets::{ImportError, Limits, Mapping, people};
 use tandem_state::TenantId;
 use tandem_state::command::IdempotencyKey;
+use tandem_state::config::UserRole;
 use utoipa::IntoParams;
 
 use self::plan::{Plan, Planner};
@@ -30,6 +33,7 @@ const PEOPLE_MAX: usize = 500;
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(add), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
     table.route(handler!(import), Access::TENANT_ADMIN, BodyLimit::Table, ListKind::No);
+    removal::add_to(table);
 }
 
 /// Options for adding a person.
@@ -87,8 +91,9 @@ pub(crate) struct PeopleImportOptions {
 /// Import people
 ///
 /// Adds a person for each of up to 500 rows of a CSV, XLSX or ZIP file. The columns are `extension`, `name` (or
-/// `first_name` and `last_name`) and `email`, and optionally `mac`, `vendor`, `model`, `did` and `location`. One
-/// invalid row rejects the whole file, and the error names every fault. Importing a file again sends no second e-mail.
+/// `first_name` and `last_name`) and `email`, and optionally `mac`, `vendor`, `model`, `did`, `location`,
+/// `mobile`, `role`, `groups` and `queues`. One invalid row rejects the whole file, and the error names every fault.
+/// Importing a file again sends no second e-mail.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/people/import", tag = "users",
     params(("tenant" = String, Path), PeopleImportOptions),
     request_body(content = String, content_type = "text/csv"), responses((status = 200, body = PeopleImportView)))]
@@ -126,9 +131,43 @@ fn plan_file(
         return Err(ImportError::from(why).into());
     }
     let mut errors = Vec::new();
-    for people::Person { line, extension, name, email, mac, vendor, model, did, location } in rows {
-        let person =
-            NewPerson { extension, name, email, mac, vendor, model, did, location, ..NewPerson::default() };
+    for row in rows {
+        let people::Person {
+            line,
+            extension,
+            name,
+            email,
+            mac,
+            vendor,
+            model,
+            did,
+            location,
+            mobile,
+            groups,
+            queues,
+            role,
+        } = row;
+        // A column of job titles has the same header, so only the API's own words count.
+        let role = [("supervisor", UserRole::Supervisor), ("tenant_admin", UserRole::TenantAdmin)]
+            .into_iter()
+            .find(|(word, _)| *word == role)
+            .map_or(UserRole::User, |(_, role)| role);
+        let language = String::new();
+        let person = NewPerson {
+            extension,
+            name,
+            email,
+            role,
+            language,
+            mac,
+            vendor,
+            model,
+            did,
+            location,
+            mobile,
+            groups,
+            queues,
+        };
         errors.extend(planner.add(&person).iter().map(|fault| format!("line {line}: {fault}")));
     }
     if !errors.is_empty() {

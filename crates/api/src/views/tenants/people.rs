@@ -31,6 +31,12 @@ pub(crate) struct NewPerson {
     pub(crate) did: String,
     /// Location. The name or display name of the extension's location. Example: `"leeds"`.
     pub(crate) location: String,
+    /// Mobile number. For an extension that has none. Example: `"+447700900123"`.
+    pub(crate) mobile: String,
+    /// Ring groups. The names or display names of those that the person joins. Example: `["sales"]`.
+    pub(crate) groups: Vec<String>,
+    /// Queues. The names or display names of those that the person joins. Example: `["support"]`.
+    pub(crate) queues: Vec<String>,
 }
 
 /// A person who was added, or would be.

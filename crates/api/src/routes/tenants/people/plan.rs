@@ -12,6 +12,7 @@ use tandem_state::config::{
 use tandem_state::names::fold;
 use tandem_state::{Refusal, TenantId, e164};
 
+use super::memberships::Memberships;
 use crate::config_edge::HostEnv;
 use crate::guards;
 use crate::problem::Problem;
@@ -72,12 +73,20 @@ pub(super) struct Planner<'a> {
     /// The fields and values that only one person can have.
     taken: BTreeSet<(&'static str, String)>,
     plan: Plan,
+    memberships: Memberships,
 }
 
 impl<'a> Planner<'a> {
     pub(super) fn new(session: &'a Session, name: &str) -> Result<Planner<'a>, Problem> {
         let (id, tenant) = session.tenant(name)?;
-        Ok(Planner { session, id, tenant, taken: BTreeSet::new(), plan: Plan::default() })
+        Ok(Planner {
+            session,
+            id,
+            tenant,
+            taken: BTreeSet::new(),
+            plan: Plan::default(),
+            memberships: Memberships::default(),
+        })
     }
 
     /// Adds a person, and returns the faults. A plan with any fault must not be finished.
@@ -93,19 +102,21 @@ impl<'a> Planner<'a> {
         added.location = named.map(|one| one.label().to_owned()).unwrap_or_default();
         // The extension comes first, because the others refer to it.
         let results = [
-            self.extension(&mut added, named),
+            self.extension(&mut added, named, person.mobile.trim()),
             check_name(&added.name),
             self.user(&mut added, person),
             self.device(&mut added, person),
             self.did(&mut added, person.did.trim()),
             location.map(drop),
         ];
+        self.memberships.add(&self.session.view, self.id, person, &mut added);
         self.plan.people.push(added);
         results.into_iter().filter_map(Result::err).collect()
     }
 
     /// Fails if the people together exceed a limit.
-    pub(super) fn finish(self) -> Result<(TenantId, Plan), Problem> {
+    pub(super) fn finish(mut self) -> Result<(TenantId, Plan), Problem> {
+        self.plan.changes.extend(self.memberships.changes(&self.tenant.name));
         self.session.view.check_changes(self.plan.changes.iter())?;
         Ok((self.id, self.plan))
     }
@@ -141,7 +152,12 @@ impl<'a> Planner<'a> {
         found.map(Some).ok_or_else(|| Fault::new("location", written, "does not exist; add it first"))
     }
 
-    fn extension(&mut self, added: &mut AddedPersonView, location: Option<&Location>) -> Result<(), Fault> {
+    fn extension(
+        &mut self,
+        added: &mut AddedPersonView,
+        location: Option<&Location>,
+        mobile: &str,
+    ) -> Result<(), Fault> {
         let (session, number) = (self.session, added.extension.clone());
         if number.is_empty() {
             return Err(Fault::new("extension", "", "is missing"));
@@ -164,6 +180,20 @@ impl<'a> Planner<'a> {
         extension.name.clone_from(&added.name);
         if extension.email.is_empty() {
             extension.email.clone_from(&added.email);
+        }
+        // Files had this column before it was read, so a bad value is no fault.
+        if extension.mobile.is_empty() && extension.pbx.is_none() && !mobile.is_empty() {
+            let number = e164(self.tenant.dial_rules.as_ref(), &without_punctuation(mobile));
+            let with = |mobile: &String| {
+                ConfigChange::put(
+                    &self.tenant.name,
+                    Extension { mobile: mobile.clone(), ..extension.clone() },
+                )
+            };
+            match number.filter(|number| self.check("mobile", mobile, &with(number)).is_ok()) {
+                Some(number) => extension.mobile = number,
+                None => added.notes.push("has a mobile number that is not valid, and gets none".to_owned()),
+            }
         }
         if let Some(location) = location {
             extension.location = Some(location.name.clone());
@@ -299,8 +329,12 @@ fn new_extension(number: &str) -> Extension {
 
 /// The E.164 numbers that a cell can mean. A spreadsheet drops a leading `+` or `0`.
 fn did_forms(tenant: &Tenant, written: &str) -> Vec<String> {
-    let plain = written.replace("(0)", "").replace(|c: char| c.is_whitespace() || "-./()".contains(c), "");
+    let plain = without_punctuation(written);
     let rules = tenant.dial_rules.as_ref();
     let national = rules.map(|rules| format!("+{}{plain}", rules.country));
     [e164(rules, &plain), Some(format!("+{plain}")), national].into_iter().flatten().collect()
+}
+
+fn without_punctuation(written: &str) -> String {
+    written.replace("(0)", "").replace(|c: char| c.is_whitespace() || "-./()".contains(c), "")
 }
