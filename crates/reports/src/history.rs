@@ -276,7 +276,7 @@ impl<'a> History<'a> {
 
     /// Whether this attempt is a conversation with a person, or in a conference.
     fn is_talk(&self, cdr: &Cdr, all: &[Cdr]) -> bool {
-        if !is_answered(cdr) || rings_own_caller(cdr) {
+        if !is_answered(cdr) || rings_own_caller(all, cdr) {
             return false;
         }
         if let Some(timed) = with_timeline(all, cdr.call) {
@@ -337,6 +337,7 @@ impl<'a> History<'a> {
             is_unreached || decisions(cdr).any(|(_, decision)| waits(decision.kind))
         };
         cdrs.iter().all(|cdr| cdr.answer.is_some() && !is_for_person(cdr))
+            && !cdrs.iter().all(|cdr| cdr.direction == CallDirection::Outbound && rings_own_caller(cdrs, cdr))
     }
 
     /// After an attended transfer, the caller is the last party to join the second call, and does not count.
@@ -408,14 +409,16 @@ fn is_missed(cdr: &Cdr) -> bool {
     is_answered(cdr) || is_unanswered_cause(cdr.cause) || is_phone_offline
 }
 
-/// An originated call first rings its own caller.
-fn rings_own_caller(cdr: &Cdr) -> bool {
-    cdr.from.number == cdr.to.number && !cdr.to.number.is_empty()
+/// An originated call first rings its own caller, at the phones or at the mobile.
+fn rings_own_caller(cdrs: &[Cdr], cdr: &Cdr) -> bool {
+    let is_mobile = |(_, one): (_, &Decision)| one.result == Decision::OWN_MOBILE && one.to == cdr.to.number;
+    !cdr.to.number.is_empty()
+        && (cdr.from.number == cdr.to.number || cdrs.iter().flat_map(decisions).any(is_mobile))
 }
 
 /// Whether an originated call has found no phone of its caller, or each destination was refused.
 fn is_failed_origination(cdrs: &[Cdr]) -> bool {
-    let (own, onward): (Vec<&Cdr>, Vec<&Cdr>) = cdrs.iter().partition(|cdr| rings_own_caller(cdr));
+    let (own, onward): (Vec<&Cdr>, Vec<&Cdr>) = cdrs.iter().partition(|cdr| rings_own_caller(cdrs, cdr));
     match onward.is_empty() {
         true => own.iter().all(|cdr| cdr.cause == Cause::NotRegistered),
         false => !own.is_empty() && !onward.into_iter().any(is_missed),
@@ -439,7 +442,9 @@ fn origin(cdrs: &[Cdr], call: CallId) -> Option<(CallDirection, Party, Party)> {
         dialled = &charged.to.number;
     }
     let is_originated = dialled == from.number && !dialled.is_empty();
-    if let Some(onward) = own().find(|cdr| is_originated && cdr.to.number != dialled) {
+    if let Some(onward) =
+        own().find(|cdr| is_originated && cdr.to.number != dialled && !rings_own_caller(cdrs, cdr))
+    {
         return Some((onward.direction, from.clone(), onward.to.clone()));
     }
     let name = own().find(|cdr| cdr.to.number == dialled).map(|cdr| cdr.to.name.clone());

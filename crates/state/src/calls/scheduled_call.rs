@@ -72,6 +72,10 @@ pub struct ScheduledCall {
     #[n(12, since = 4)]
     #[serde(skip)]
     pub interaction: Option<InteractionId>,
+    /// Only the mobile of the extension in `calls` rings.
+    #[n(13, since = 6)]
+    #[serde(skip)]
+    pub is_at_mobile: bool,
 }
 
 /// The destination of a scheduled call. `"wake_up"` plays a wake-up announcement. The other values are objects with one

@@ -103,6 +103,9 @@ pub struct Decision {
 }
 
 impl Decision {
+    /// The result of a forward by which an extension places a call from its mobile.
+    pub const OWN_MOBILE: &str = "mobile";
+
     /// A decision of a call flow, step, queue or conference.
     pub fn at(kind: DecisionKind, name: &str) -> Decision {
         let (party, to, result) = Default::default();

@@ -200,8 +200,7 @@ fn step(ctx: &NodeContext<'_>, record: &state::Call, program: &state::Program) -
     let zone = &ctx.view.tenant(record.tenant)?.timezone;
     if program.scheduled_call().is_some() {
         let one = ctx.view.find::<ScheduledCall>(record.tenant, &record.scheduled_call)?;
-        return FlowPosition::scheduled_call(&one.id, &one.calls)
-            .map(|flow_position| flow_position.at_step_of(program));
+        return FlowPosition::scheduled_call(one).map(|flow_position| flow_position.at_step_of(program));
     }
     if let Some(flow_position) = FlowPosition::restore_at_pin(ctx.view, record.tenant, program) {
         return Some(flow_position);

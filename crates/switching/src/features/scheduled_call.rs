@@ -22,6 +22,9 @@ use crate::requests::NewCall;
 use crate::requests::authentication::User;
 use crate::routing::{self, Route};
 
+/// Before an extension's number, it names that extension's mobile alone.
+pub(crate) const MOBILE_TARGET: &str = "mobile:";
+
 /// The destination of an originated call once it is answered.
 #[derive(Debug, Clone)]
 pub struct Originate {
@@ -56,7 +59,7 @@ pub fn call(ctx: &NodeContext<'_>, tenant: TenantId, id: &str) -> Option<NewCall
         number: outside.unwrap_or_else(|| scheduled.calls.clone()),
         name: extension_name.unwrap_or_default(),
     };
-    let flow_position = Some(FlowPosition::scheduled_call(id, &scheduled.calls)?);
+    let flow_position = Some(FlowPosition::scheduled_call(scheduled)?);
     let flow = linked_calls::placeholder_flow(ctx.here);
     let message = invite(ctx, &config.domain, (&shown, &to), &routing::sent_by(ctx.view, &flow))?;
     Some(NewCall {

@@ -20,6 +20,7 @@ use super::handling::{self, Approach, Forward, Handling, Path};
 use super::{Target, consultation, diversion, external_number, is_tenant_host, trunks};
 use crate::call::{FlowPosition, ResolveRequest, ResolvedTarget, SetupTarget};
 use crate::context::NodeContext;
+use crate::features::scheduled_call::MOBILE_TARGET;
 
 /// The maximum number of phones that a call flow rings at once, across all extensions.
 const RESOLVED_MAX: usize = 20;
@@ -140,6 +141,10 @@ impl Resolver<'_> {
                 None => Destination::failed(unknown(), Cause::UnknownNumber),
             };
         }
+        let owner = number.strip_prefix(MOBILE_TARGET).filter(|_| request.flow == ORIGINATE_FLOW);
+        if let Some(owner) = owner.and_then(|owner| view.extension(tenant, owner)) {
+            return self.resolve_mobile(owner);
+        }
         let mut named = super::named_targets::destination(view, tenant, number);
         if let Some(Destination { resolved, .. }) = &mut named {
             resolved.position =
@@ -246,7 +251,7 @@ impl Resolver<'_> {
             Ok(targets) => Destination::new(to, targets, None),
             Err(cause) => self.skipped(extension, to, cause),
         };
-        // The first party of an originated call cannot confirm.
+        // A user who originates a call chooses between the phones and the mobile.
         if rings_mobile && request.flow != ORIGINATE_FLOW {
             self.add_mobile(&mut own, &extension.mobile, diversions);
         }
@@ -281,6 +286,16 @@ impl Resolver<'_> {
         }
         (mobile.resolved.is_own_mobile, mobile.resolved.decisions) = (true, Vec::new());
         own.others.push(mobile);
+    }
+
+    /// An extension's mobile as the first party of a call that the extension places.
+    fn resolve_mobile(&self, extension: &Extension) -> Destination {
+        let owner = Party { number: extension.number.clone(), name: extension.name.clone() };
+        let mut mobile = self.resolve_other(&owner, &extension.mobile, &[]);
+        (mobile.resolved.is_own_mobile, mobile.resolved.forwarded_by) = (true, Some(owner));
+        let decision = Decision::by(DecisionKind::Forward, &extension.number).with_target(&extension.mobile);
+        mobile.resolved.decisions.push(decision.with_result(Decision::OWN_MOBILE));
+        mobile
     }
 
     /// An extension whose phones do not ring.

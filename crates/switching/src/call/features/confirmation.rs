@@ -116,8 +116,13 @@ impl MediaPlanner<'_> {
         let ends: Vec<EndPlan> =
             confirming.map(|leg| EndPlan { payloads: leg.payloads(), ..leg.end_plan() }).collect();
         let prompts = ["call-from", CALLER_NAME_SOURCE, "accept-call"];
-        // A handover has no caller to name.
-        let prompts = prompts.into_iter().skip(if self.mobility.is_active() { 2 } else { 0 });
+        // A handover and a call from the mobile have no caller to name.
+        let is_own = self
+            .legs
+            .callees
+            .iter()
+            .any(|leg| leg.control.rings_as_mobile_of(&self.legs.caller.party.number));
+        let prompts = prompts.into_iter().skip(if self.mobility.is_active() || is_own { 2 } else { 0 });
         let segments = prompts.map(|name| AudioSegment { name: name.to_owned(), samples: None }).collect();
         let clip = Clip { id: CLIP, segments, repeats: true };
         let nodes = ends.iter().flat_map(|end| {
@@ -132,10 +137,12 @@ impl MediaPlanner<'_> {
 }
 
 impl Call {
-    /// Starts the confirmation prompt on a leg that has answered. An originated call skips the prompt.
+    /// Starts the confirmation prompt on a leg that has answered. In an originated call, only a user's own mobile
+    /// hears it.
     pub(in crate::call) fn start_confirmation(&mut self, now: Now, id: LegId) {
         self.legs.send_ack(id, None);
-        if self.dialling.is_originating() {
+        let is_mobile = |leg: &Leg| leg.control.rings_as_mobile_of(&self.legs.info.from.number);
+        if self.dialling.is_originating() && !self.legs.find_leg(id).is_some_and(is_mobile) {
             return self.enter_originated_flow(now);
         }
         let until_ms = now.steady_ms.saturating_add(CONFIRM_TIMEOUT_MS);
@@ -195,6 +202,10 @@ impl Call {
                 id,
                 Cause::Declined,
             );
+        }
+        if self.dialling.is_originating() {
+            self.legs.leg_mut(id).into_iter().for_each(|leg| leg.confirmation = AnswerConfirmation::Required);
+            return self.enter_originated_flow(now);
         }
         self.legs.leg_mut(id).into_iter().for_each(|leg| leg.confirmation = AnswerConfirmation::NotRequired);
         self.select_winner(now, id);

@@ -21,6 +21,7 @@ impl Call {
             leg.confirmation = AnswerConfirmation::NotRequired;
             leg.store_negotiated_codec();
         }
+        self.attempts.adopt_mobile(&mut self.legs, now, id);
         self.attempts.promote_winner(&mut self.legs, now, id, self.transfers.transferor());
         self.attempts.current.answer.get_or_insert(now.cluster);
         self.transfers.release_callees(

@@ -19,11 +19,12 @@ use tandem_callflow::{
 };
 use tandem_state as state;
 use tandem_state::calls::Diversion;
-use tandem_state::config::{Callflow, Pbx};
+use tandem_state::config::{Callflow, Pbx, ScheduledCall};
 use tandem_state::{ORIGINATE_FLOW, PIN_STEP_PREFIX, Party, State, StepKind, TenantId};
 
 use self::directory::DIRECTORY;
 use self::ring_group::RING_GROUP;
+use crate::features::scheduled_call::MOBILE_TARGET;
 use crate::machine::Now;
 
 /// A call flow and a call's position in it.
@@ -173,9 +174,12 @@ impl FlowPosition {
         [CONFERENCE, WAKE_UP].contains(&self.flow.name.as_str())
     }
 
-    /// A flow that originates the scheduled call `id` to this number.
-    pub(crate) fn scheduled_call(id: &str, number: &str) -> Option<FlowPosition> {
-        let (to, ring) = (vec![number.to_owned()], Some(ORIGINATE_RING_TIMEOUT));
+    /// A flow that originates a scheduled call.
+    pub(crate) fn scheduled_call(
+        ScheduledCall { id, calls, is_at_mobile, .. }: &ScheduledCall,
+    ) -> Option<FlowPosition> {
+        let prefix = if *is_at_mobile { MOBILE_TARGET } else { "" };
+        let (to, ring) = (vec![format!("{prefix}{calls}")], Some(ORIGINATE_RING_TIMEOUT));
         let dial = Dial { to, ring, ignore_forwarding: true, ..Dial::default() };
         FlowPosition::built_in(ORIGINATE_FLOW, id, dial.into())
     }

@@ -259,7 +259,14 @@ impl Harness {
             setup.from = Party { number: "103".into(), name: "Cat".into() };
         }
         if words.has("summons") {
-            (setup.position, setup.targets) = (FlowPosition::scheduled_call("early", "102"), Vec::new());
+            (setup.position, setup.targets) = (
+                FlowPosition::scheduled_call(&tandem_state::config::ScheduledCall {
+                    id: "early".into(),
+                    calls: "102".into(),
+                    ..Default::default()
+                }),
+                Vec::new(),
+            );
             setup.originate_to = FlowPosition::callback("support", "", 0);
         }
         for (next, nth) in

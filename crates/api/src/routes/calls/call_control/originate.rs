@@ -52,6 +52,10 @@ pub(super) struct OriginateBody {
     /// Calling extension. The extension that places the call and pays for it. It is required if `from` is no extension.
     /// Example: `"101"`.
     by: Option<String>,
+    /// From the mobile. Tandem rings the `mobile` of the extension in `from`, whose user accepts with 1. The
+    /// destination sees the extension's caller ID, and the extension pays for both legs.
+    #[serde(default)]
+    mobile: bool,
 }
 
 /// Originate a call
@@ -125,6 +129,12 @@ impl OriginateBody {
                 ),
             });
         }
+        if self.mobile && (by != calls || view.extension(tenant, &by).is_none_or(|own| own.mobile.is_empty()))
+        {
+            let why =
+                reason!(Required, "needs the calling extension in `from`, and that needs a mobile number");
+            return Err(Problem::refused_value("mobile", &why));
+        }
         let (id, to) = (format!("call-{interaction}"), self.destination(view, tenant)?);
         Ok(ScheduledCall {
             id,
@@ -133,6 +143,7 @@ impl OriginateBody {
             to,
             by,
             interaction: Some(interaction),
+            is_at_mobile: self.mobile,
             ..ScheduledCall::default()
         })
     }
