@@ -104,6 +104,7 @@ fn a_transfer_is_made_whole_or_not_at_all_whether_its_proposal_outlives_its_node
         "park 102 KILL; retrieve 103",
         "monitor 104 102; press 104 4 KILL",
         "blind-transfer 102 131 KILL",
+        "blind-transfer 102 121 KILL",
         "hold 102; dial 102 103; answer 103; attended-transfer 102 KILL",
         "hold 102; dial 102 p2; answer p2; attended-transfer 102 KILL",
         "hold 102; dial 102 131; attended-transfer 102 KILL",

@@ -264,7 +264,7 @@ impl Call {
         self.legs.hold_or_send_invites(now);
         self.attempts.update_paid_time(now);
         self.channel_release.update(&mut self.legs, now);
-        if self.transfers.is_active() {
+        if self.transfers.is_active() || self.flow.position().is_some_and(FlowPosition::is_at_queue) {
             self.commit_gate.close_for_invites(now, &self.legs.outputs);
         }
         let awaits_commit = match self.legs.phase {

@@ -118,6 +118,8 @@ fn a_queue_offers_a_caller_without_an_offer_only_after_its_ack() {
         1030 commit
         + seek 102
         1040 found 102=102a
+        - INVITE
+        1050 commit
         + m=audio 40002",
     );
 }
