@@ -25,7 +25,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
     table.route(handler!(audio), Access::USER, BodyLimit::None, ListKind::No);
     table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
-    table.route(handler!(recording), Access::SUPERVISOR, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(recording), Access::USER, BodyLimit::JSON, ListKind::No);
 }
 
 /// The recording state of a call.
@@ -95,7 +95,8 @@ pub(crate) async fn remove(
 
 /// Start or pause call recording
 ///
-/// The call must be connected. The response has the resulting state.
+/// The call must be connected. The response has the resulting state. Users can do this while they talk in the call, on
+/// the terms of `*1`.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/calls/{id}/recording", tag = "recordings",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = RecordingStateBody,
         responses((status = 200, body = RecordingStateBody)))]
@@ -107,11 +108,17 @@ pub(crate) async fn recording(
     let (tenant, _) = session.tenant(&tenant)?;
     let call = calls::find_visible(&session, tenant, &id)?;
     let queue = call.queued.as_ref().map_or("", |queued| &queued.queue);
-    if !session.identity.can_see_queue(queue) {
-        return Err(Problem::not_found("no such call in your queues"));
+    let (calls, own) = (&session.view.calls, &session.identity.extension);
+    let by =
+        (session.only_extension().is_some() || !session.identity.can_see_queue(queue)).then(|| own.clone());
+    let conversation = calls.conversation(call);
+    let mut legs =
+        conversation.calls().iter().flat_map(|one| one.bridge.keys()).filter_map(|leg| calls.legs().get(leg));
+    if by.is_some() && !legs.any(|leg| leg.is_own_party() && leg.party.number == *own) {
+        return Err(Problem::not_found("no such call of yours, or in your queues"));
     }
     let call = call.id;
-    let command = Command::SetRecording { call, by: None, on: Some(body.recording) };
+    let command = Command::SetRecording { call, by, on: Some(body.recording) };
     let done = execute(&api, &session, key, command).await?;
     let view = api.cluster.view();
     let recording = view.calls.active().get(&call).is_some_and(|call| view.calls.is_recorded(call));

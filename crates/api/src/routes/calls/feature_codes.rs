@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tandem_billing::cdr::variant_name;
-use tandem_state::config::{AccountCodes, CodePreset, FeatureCodes, Resource, Tenant};
+use tandem_state::config::{AccountCodes, CodePreset, DialRules, FeatureCodes, Resource, Tenant};
+use tandem_state::{State, emergency};
 use utoipa::ToSchema;
 
 use crate::change::JsonRequest;
@@ -55,14 +56,18 @@ pub(crate) struct FeatureCodesView {
     caller_ids: BTreeMap<String, String>,
     /// Account codes. Whether outbound calls need an account code, and which are allowed.
     account_codes: AccountCodes,
+    /// Dial rules. How the tenant's users write numbers. Its `emergency` has all numbers that apply.
+    dial_rules: Option<DialRules>,
 }
 
 impl FeatureCodesView {
-    fn of(tenant: &Tenant) -> FeatureCodesView {
+    fn of(view: &State, tenant: &Tenant) -> FeatureCodesView {
+        let emergency = emergency::numbers::of_tenant(view, tenant).map(str::to_owned).collect();
         let config = tenant.feature_codes.as_deref().cloned().unwrap_or_default();
         let of_preset =
             |preset| (variant_name(preset), FeatureCodes { preset, codes: BTreeMap::new() }.by_name());
         FeatureCodesView {
+            dial_rules: tenant.dial_rules.clone().map(|rules| DialRules { emergency, ..rules }),
             preset: config.preset,
             active: config.by_name(),
             codes: config.codes,
@@ -83,7 +88,7 @@ async fn get(
     Path(tenant): Path<String>,
 ) -> Result<JsonResponse<FeatureCodesView>, Problem> {
     let (_, config) = session.tenant(&tenant)?;
-    Ok(session.respond(FeatureCodesView::of(config)))
+    Ok(session.respond(FeatureCodesView::of(&session.view, config)))
 }
 
 /// Set the feature codes
@@ -115,5 +120,7 @@ async fn put(
         Ok(config)
     };
     let done = edit(&api, session, key, &tenant, change).await?;
-    Ok(done.map(|(position, config)| JsonResponse::ok(position, FeatureCodesView::of(&config))))
+    Ok(done.map(|(position, config)| {
+        JsonResponse::ok(position, FeatureCodesView::of(&api.cluster.view(), &config))
+    }))
 }
