@@ -31,6 +31,8 @@ tandem_state::before_version! { 6:
     pub(crate) fn fetches_history_first;
     /// Such a release cannot restore an incremental backup.
     pub(crate) fn backs_up_whole;
+    /// Such a release cannot read a command that names the queue log.
+    pub(crate) fn lacks_queue_log;
 }
 
 /// Whether this node acts as a release that cannot read encrypted data, as in a test of upgrades.

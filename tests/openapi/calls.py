@@ -98,6 +98,7 @@ def voicemail(api: Api) -> None:
     assert api.call("get_tenants_tenant_messages_id", TENANT, message)["heard"]
     copy = api.call("post_tenants_tenant_messages_id_forward", TENANT, message, body={"to": "109"})
     api.call("delete_tenants_tenant_messages_id", TENANT, copy["id"])
+    api.call("post_tenants_tenant_messages_id_restore", TENANT, copy["id"])
     api.call("delete_tenants_tenant_messages_id", TENANT, message)
 
 

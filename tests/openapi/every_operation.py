@@ -20,6 +20,7 @@ import moves
 import nodes
 import object_stores
 import personal_data
+import queues
 import resources
 import sms
 import speech
@@ -57,6 +58,8 @@ SCENARIOS = [
     webhooks.webhooks,
     webhooks.identity_providers,
     calls.call_handling,
+    queues.agents,
+    queues.audience,
     chat.conversation,
     sms.messages,
     crm.connection,

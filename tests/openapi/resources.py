@@ -185,7 +185,7 @@ def billing(api: Api) -> None:
     api.call("post_tenants_tenant_write_offs", "debtor", body=api.example("WriteOffBody", "invoice"))
     since = datetime.datetime.now(datetime.UTC) - datetime.timedelta(days=3)
     api.call("post_tenants_tenant_rerate", TENANT, body=api.example("RerateBody", "until", since=since.isoformat()))
-    api.call("put_tenants_tenant_brand", TENANT, body=api.example("Brand"))
+    api.call("put_tenants_tenant_brand", TENANT, body=api.example("Brand", "url"))
     api.call("put_tenants_tenant_display_name", TENANT, body=api.example("DisplayNameBody"))
 
 
@@ -193,6 +193,8 @@ def desk_phones(api: Api) -> None:
     api.call("post_tenants_tenant_people", TENANT, body=api.example("NewPerson", "did location"), no_mail=True)
     staff = b"extension,name,e-mail\n232,Omar Ali,omar@example.com\n"
     api.call("post_tenants_tenant_people_import", TENANT, body=staff, dry_run=True)
+    api.call("post_tenants_tenant_people_number_remove", TENANT, "231", body=api.example("RemovalBody", dry_run=True))
+    api.call("get_tenants_tenant_registrations_ended_number", TENANT, "101")
     rows = b"mac,extension\n00:15:65:aa:bb:01,104\n"
     api.call("post_tenants_tenant_devices", TENANT, body=rows, vendor="yealink", model="t54w")
     token = api.call("post_tokens", body={"device": "00:15:65:aa:bb:01"})["token"]

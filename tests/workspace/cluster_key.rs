@@ -3,11 +3,15 @@
 use std::path::Path;
 
 /// The files that derive a secret from the cluster key, each with what becomes of it when a tenant moves.
-const USERS: [(&str, &str); 7] = [
+const USERS: [(&str, &str); 8] = [
     ("crates/api/src/login.rs", "a browser counts as unknown at its next login"),
     ("crates/api/src/password_link.rs", "a link whose e-mail is still to be sent stays behind"),
     ("crates/api/src/routes/commerce/signup/link.rs", "the link is for a tenant that does not exist yet"),
     ("crates/api/src/routes/phones/provision/old_path/http_auth.rs", "a phone gets a new nonce"),
+    (
+        "crates/api/src/routes/queues/wallboard.rs",
+        "a display link's hash travels, and is never derived again",
+    ),
     ("crates/api/src/session.rs", "entity tags change"),
     ("crates/integrations/src/oidc.rs", "a login that is under way starts again"),
     ("src/node/switch.rs", "phones get a new nonce, and browsers a new certificate"),

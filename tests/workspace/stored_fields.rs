@@ -54,7 +54,7 @@ const FILES: [(&str, &[&str]); 4] = [
 const TIMES: [(&str, &[&str]); 2] = [
     (
         "`Subject::shift_times` or `config/shift.rs` moves it",
-        &["Silence.until", "EmergencyCall.began", "Queued.first_since"],
+        &["Silence.until", "EmergencyCall.began", "Queued.first_since", "Agent.logged_until"],
     ),
     (
         "it stays, as a record of the past or a date of the calendar",
@@ -65,6 +65,9 @@ const TIMES: [(&str, &[&str]); 2] = [
             "AlertRecord.raised",
             "AlertRecord.cleared",
             "LocalDay.ends",
+            "QueueRecord.at",
+            "QueueAction.Mailed.2",
+            "ReportMail.mailed_until",
         ],
     ),
 ];

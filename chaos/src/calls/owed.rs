@@ -1,6 +1,7 @@
 //! Checks calls from the caller's side, without the model. Each rule either compares two ways that must end alike, or
 //! looks only at the phones.
 
+mod call_centre;
 mod generated;
 mod queues;
 mod reach;
@@ -67,6 +68,10 @@ const TARGETS: &[(&str, &str)] = &[
     ("ring-mobile 102, offline 102, offline 103", "111"),
     ("offline 103, queue-overflow 122 102", "122"),
 ];
+
+fn party_named(name: &str) -> Party {
+    Party::all().into_iter().find(|one| one.to_string() == name).unwrap()
+}
 
 /// How a call ends for its caller.
 #[derive(Debug, PartialEq, Eq)]

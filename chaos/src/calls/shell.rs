@@ -87,6 +87,7 @@ pub struct Simulation {
     messages: BTreeMap<u128, (TenantId, StoredAudio)>,
     notifications: u32,
     cdrs: Vec<Cdr>,
+    queue_log: Vec<tandem_state::queues::log::QueueRecord>,
     calls_begun: usize,
     errors: Vec<String>,
     /// The answer of `explain` for the call of the present step.
@@ -119,6 +120,7 @@ impl Simulation {
             messages: BTreeMap::new(),
             notifications: 0,
             cdrs: Vec::new(),
+            queue_log: Vec::new(),
             calls_begun: 0,
             errors: Vec::new(),
             prediction: None,
@@ -175,7 +177,7 @@ impl Simulation {
         });
     }
 
-    fn now(&self) -> Now {
+    pub(super) fn now(&self) -> Now {
         let steady_ms = self.scheduler.now_ms();
         Now { steady_ms, cluster: START.plus_ms(steady_ms), ..Now::default() }
     }

@@ -64,6 +64,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::Import(_) => "Import",
         Command::Move(_) => "Move",
         Command::Survival(_) => "Survival",
+        Command::Queue(..) => "Queue",
         Command::SetTrunkRegistration { .. } => "SetTrunkRegistration",
         Command::JoinInteraction { .. } => "JoinInteraction",
         Command::Privacy(_) => "Privacy",

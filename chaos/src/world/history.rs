@@ -68,7 +68,8 @@ impl History {
             ArchivePayload::Event(_)
             | ArchivePayload::Audit(_)
             | ArchivePayload::Entry(_)
-            | ArchivePayload::Chat(_) => None,
+            | ArchivePayload::Chat(_)
+            | ArchivePayload::Queue(_) => None,
         })
     }
 }

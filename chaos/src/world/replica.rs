@@ -15,7 +15,7 @@ pub struct Replica {
     /// On disk.
     pub snapshot: Vec<u8>,
     /// On disk: each stream's records.
-    pub archive: [Vec<ArchiveRecord>; 5],
+    pub archive: [Vec<ArchiveRecord>; 6],
     mutant: Mutant,
     number: u64,
 }
@@ -76,7 +76,7 @@ impl Replica {
     }
 
     /// Installs another replica's snapshot and archive, as a replica does that is too far behind the log.
-    pub fn install(&mut self, snapshot: Vec<u8>, archive: [Vec<ArchiveRecord>; 5]) {
+    pub fn install(&mut self, snapshot: Vec<u8>, archive: [Vec<ArchiveRecord>; 6]) {
         self.snapshot = snapshot;
         self.archive = archive;
     }
@@ -91,9 +91,10 @@ impl Replica {
 
     /// The records of a stream.
     pub fn stream(&self, stream: Stream) -> &[ArchiveRecord] {
-        let [cdrs, events, audit, ledger, chat] = &self.archive;
+        let [cdrs, events, audit, ledger, chat, queues] = &self.archive;
         match stream {
             Stream::Chat => chat,
+            Stream::Queues => queues,
             Stream::Cdrs => cdrs,
             Stream::Events => events,
             Stream::Audit => audit,
@@ -102,10 +103,11 @@ impl Replica {
     }
 }
 
-fn stream_of(archive: &mut [Vec<ArchiveRecord>; 5], stream: Stream) -> &mut Vec<ArchiveRecord> {
-    let [cdrs, events, audit, ledger, chat] = archive;
+fn stream_of(archive: &mut [Vec<ArchiveRecord>; 6], stream: Stream) -> &mut Vec<ArchiveRecord> {
+    let [cdrs, events, audit, ledger, chat, queues] = archive;
     match stream {
         Stream::Chat => chat,
+        Stream::Queues => queues,
         Stream::Cdrs => cdrs,
         Stream::Events => events,
         Stream::Audit => audit,

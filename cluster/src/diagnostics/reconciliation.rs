@@ -276,7 +276,7 @@ impl StreamTally {
                     }
                     continue;
                 }
-                ArchivePayload::Event(_) | ArchivePayload::Audit(_) => continue,
+                ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Queue(_) => continue,
             };
             if sums != Sums::default() {
                 self.pending.push_back((record.number, tenant, sums));

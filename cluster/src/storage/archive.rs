@@ -24,6 +24,7 @@ mod moving;
 mod periods;
 mod quality;
 mod queue;
+mod queue_log;
 mod read;
 mod rebuild;
 pub(crate) mod record;
@@ -50,6 +51,7 @@ pub use changes::{ChangeQuery, ConfigAction};
 pub use cleanup::expiry::EXPIRY_RECORDS_MAX;
 pub use history::{Candidates, HistoryQuery, HistoryReader};
 pub use moving::FileMove;
+pub use queue_log::QueueCallKey;
 pub(crate) use read::SegmentId;
 pub use sales::Sale;
 pub(crate) use scrub::StreamScrub;
@@ -60,6 +62,7 @@ pub use tandem_reports::history::{
     is_consultation,
 };
 pub use tandem_reports::quality::{QualityDimension, QualityGroup, QualityReport, QualityTotals};
+pub use tandem_reports::queues::{QueueQuery, QueueReportRow, QueuesBy};
 pub use tandem_reports::traffic::{Dimension, Group, Totals, Traffic};
 pub(crate) use verify::STILL_VERIFYING;
 

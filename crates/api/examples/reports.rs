@@ -1,10 +1,11 @@
 //! Measures CDR searches, traffic reports and the call history over HTTP, and the Raft commits that run beside the
 //! first two. Prints one JSON line.
 //!
-//! `cargo run --release -p tandem-api --example reports [CDRS] [CSV_FILE | --reconcile]`
+//! `cargo run --release -p tandem-api --example reports [CDRS] [CSV_FILE | --reconcile | --queues CSV_FILE]`
 //!
 //! One node holds a month of CDRs from 100 tenants. `CSV_FILE` gets their export, for a peer to load. With
-//! `--reconcile`, it measures the check of a carrier's bill of that many calls instead.
+//! `--reconcile`, it measures the check of a carrier's bill of that many calls instead. With `--queues`, it
+//! measures the reports of a call centre that has that many calls in a year.
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a benchmark")]
 
 #[path = "../tests/node/mod.rs"]
@@ -31,6 +32,10 @@ async fn main() {
     let file = args.next();
     if file.as_deref() == Some("--reconcile") {
         println!("{}", reconcile(count).await);
+        return;
+    }
+    if file.as_deref() == Some("--queues") {
+        println!("{}", queues(count, &args.next().unwrap()).await);
         return;
     }
     let node = Node::start().await;
@@ -89,6 +94,49 @@ async fn reconcile(count: u64) -> Value {
     assert_eq!(reply.body.get("difference_count"), Some(&json!(count.div_ceil(100))));
     node.stop().await;
     result
+}
+
+/// Each of the 25 agents also has ten spans of work or pause a day.
+async fn queues(count: u64, file: &str) -> Value {
+    use node::queue_log::{call, record};
+    use tandem_state::queues::log::QueueEntry;
+    const YEAR_MS: u64 = 365 * 86_400_000;
+    const SPAN_MS: u64 = 8_640_000;
+    let mut log = Vec::from_iter((0..count).map(|nth| call(nth, YEAR_MS / count)));
+    let lines = log.iter().filter_map(|one| Some((one.counted_at().0, &one.agent, one.call()?))).map(
+        |(at, agent, one)| {
+            format!(
+                "{at},{},{agent},{},{},{},{}\n",
+                one.queue, one.dialled, one.outcome, one.waited_ms, one.talked_ms
+            )
+        },
+    );
+    std::fs::write(file, String::from_iter(lines)).unwrap();
+    for (nth, agent) in (1..YEAR_MS / SPAN_MS).flat_map(|nth| (101..126).map(move |agent| (nth, agent))) {
+        let pause = nth.is_multiple_of(2).then(|| "lunch".to_owned());
+        log.push(record(
+            nth * SPAN_MS,
+            agent.to_string(),
+            QueueEntry::Presence { length_ms: SPAN_MS, pause },
+        ));
+    }
+    log.sort_by_key(|one| one.at);
+    let (node, mut result) = (Node::with_tenants().await, Map::new());
+    node.add_queue_log("acme", &log).await;
+    node.close_periods().await;
+    let year = "since=2026-01-01T05:0ROUND:00Z&until=2026-12-31T17:00:00Z&timezone=America/New_York";
+    for by in ["queue", "agent", "hour", "number", "outcome"] {
+        result.insert(
+            by.to_owned(),
+            measure(&node, &format!("/v1/tenants/acme/reports/queues?by={by}&{year}")).await,
+        );
+    }
+    result.insert(
+        "calls".to_owned(),
+        measure(&node, &format!("/v1/tenants/acme/queue-calls?by=agent&key=11ROUND&{year}")).await,
+    );
+    node.stop().await;
+    result.into()
 }
 
 fn peak_mb() -> f64 {

@@ -16,6 +16,7 @@ pub(crate) mod numbers;
 mod openapi;
 mod owned;
 pub(crate) mod phones;
+mod queues;
 pub(crate) mod reporting;
 pub(crate) mod resources;
 pub(crate) mod search;
@@ -37,6 +38,7 @@ pub(crate) fn add_to(table: &mut RouteTable) {
     audio::add_to(table);
     billing::add_to(table);
     calls::add_to(table);
+    queues::add_to(table);
     changes::add_to(table);
     commerce::add_to(table);
     config::add_to(table);

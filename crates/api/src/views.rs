@@ -16,6 +16,7 @@ pub mod moves;
 pub mod nodes;
 pub mod numbers;
 pub mod phones;
+pub(crate) mod queue_call;
 pub(crate) mod reporting;
 mod search;
 pub mod tenants;

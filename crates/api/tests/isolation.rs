@@ -88,6 +88,8 @@ fn protected_operations(document: &Value) -> Vec<(String, String)> {
             && !path.starts_with("/v1/session")
             && !path.starts_with("/v1/signup")
             && !path.starts_with("/v1/line-test-links")
+            && !path.starts_with("/v1/displays")
+            && *path != "/v1/brand"
             && !path.starts_with("/provision")
     });
     let methods = |item: &Value| {
@@ -369,6 +371,9 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/write-offs" => json!({"reason": "none"}),
         "/v1/tenants/{tenant}/rerate" => json!({"since": "2026-01-01T00:00:00Z", "reason": "none"}),
         "/v1/tenants/{tenant}/agents/{extension}" => json!({"state": "idle"}),
+        "/v1/tenants/{tenant}/agents/{extension}/queues/{queue}" => json!({"logged_in": false}),
+        "/v1/tenants/{tenant}/display-links" => json!({"name": "Hall"}),
+        "/v1/tenants/{tenant}/report-mails/{user}" => json!({"every": "day"}),
         "/v1/tenants/{tenant}/chat/conversations/{conversation}/messages" => json!({"text": "none"}),
         "/v1/tenants/{tenant}/chat/conversations/{conversation}/read" => json!({"number": 1}),
         "/v1/tenants/{tenant}/night-modes/{key}/state" => json!({"active": true}),

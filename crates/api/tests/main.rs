@@ -38,6 +38,7 @@ mod payments;
 mod people;
 mod provision;
 mod quality_reports;
+mod queue_reports;
 mod reconciliation;
 mod references;
 mod removing_people;

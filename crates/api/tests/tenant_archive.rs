@@ -140,6 +140,8 @@ async fn an_archive_of_format_5_opens_and_its_tenants_travel_on_and_back_without
     assert_eq!(home.get("/v1/trunks/acme-pbx").await.body["tenant"], "acme");
     assert_eq!(home.log_in("nora@northwind.example", "a-long-one-please").await.body["role"], "reseller");
 
+    let calls = [0, 1, 2].map(|nth| crate::node::queue_log::call(nth, 60_000));
+    home.add_queue_log("acme", &calls[..2]).await;
     let (first, all_parts) = copy(&home, &away, None).await;
     assert_eq!(away.get("/v1/tenants/acme").await.status, 404);
     home.apply(json!({"tenants": [{"name": "acme", "rooms": [{"name": "board"}]}]})).await;
@@ -151,10 +153,15 @@ async fn an_archive_of_format_5_opens_and_its_tenants_travel_on_and_back_without
 
     let entry = json!({"kind": "top_up", "amount": "5.00", "reason": "a test"});
     assert_eq!(away.send("POST", "/v1/tenants/acme/ledger", &away.operator, entry).await.status, 201);
+    away.add_queue_log("acme", &calls[2..]).await;
     let (back, _) = copy(&away, &home, None).await;
     assert_eq!(take(&home, &install_part(back.id)).await, "installed");
     assert_eq!(history(&home).await, [3, 7, 1, 1, 1]);
     assert_eq!(home.cluster.view().archive.count(tandem_state::archive::Stream::Chat), 1);
+    for node in [&home, &away] {
+        let report = node.get("/v1/tenants/acme/reports/queues?by=total&since=2026-01-01T00:00:00Z").await;
+        assert_eq!(report.body["items"][0]["offered"], 3, "{}", report.text);
+    }
     home.stop().await;
     away.stop().await;
 }

@@ -31,6 +31,7 @@ mod outbox;
 mod payments;
 mod periods;
 mod privacy;
+mod queue_reports;
 mod redirects;
 mod reviews;
 pub mod runner;
@@ -106,6 +107,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, certificates::Advice(egress.clone())),
         Service::of(cluster, moves::Moves::new(egress)),
         Service::of(cluster, night_modes::NightModeEnds(cluster.clone())),
+        Service::of(cluster, queue_reports::QueueReports(egress.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),
         Service::of(cluster, Outbox::new(egress, Commerce(suppliers::Numbers::default()))),
         Service::of(cluster, Outbox::new(egress, Commerce(payments::Payments::default()))),

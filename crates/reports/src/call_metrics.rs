@@ -87,6 +87,13 @@ impl CallMetrics {
         if !origins().any(|origin| (origin.node, origin.incarnation) == own) {
             return;
         }
+        for event in &applied.events {
+            if let EventKind::Queue(news) = &event.kind
+                && counting_process(news.call.node, origins()) == Some(own)
+            {
+                counter!("tandem_queue_events_total", "event" => news.kind.name()).increment(1);
+            }
+        }
         for cdrs in ended_calls(applied).chunk_by(|one, next| one.call == next.call) {
             if cdrs.first().and_then(|cdr| counting_process(cdr.node, origins())) == Some(own) {
                 let mut counters = self.counters.lock().unwrap_or_else(PoisonError::into_inner);

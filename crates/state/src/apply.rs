@@ -39,6 +39,7 @@ pub(crate) enum Publication {
     Change(Box<crate::config::history::RecordedChange>),
     LedgerEntry(Box<LedgerEntry>),
     Chat(Box<crate::messaging::chat::ChatRecord>),
+    Queue(Box<crate::queues::log::QueueRecord>),
 }
 
 impl ApplyStep<'_> {
@@ -143,6 +144,7 @@ impl State {
             Command::Integration(action) => self.integration_action(step, action),
             Command::Privacy(action) => self.privacy_action(step, action),
             Command::Alerts(action) => self.alert_log.apply(&self.common, step, action),
+            Command::Queue(tenant, action) => action.apply(self, step, *tenant),
             Command::Survival(action) => crate::survival::apply(self, step, action),
             Command::RegisterAddress(report) => {
                 crate::emergency::registration::apply_report(self, step, report)

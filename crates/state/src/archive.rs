@@ -1,5 +1,5 @@
-//! The archive: append-only streams of CDRs, events, audit records, ledger entries and chat messages. The state
-//! keeps only each stream's record count and hash chain.
+//! The archive: append-only streams of CDRs, events, audit records, ledger entries, chat messages and the queue log.
+//! The state keeps only each stream's record count and hash chain.
 
 pub(crate) mod audit;
 pub(crate) mod publish;
@@ -11,6 +11,7 @@ use crate::config::{Common, Kind};
 use crate::ids::*;
 use crate::messaging::chat::ChatRecord;
 use crate::privacy::Person;
+use crate::queues::log::QueueRecord;
 use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 subject_tables! {
@@ -74,6 +75,9 @@ pub enum Stream {
     /// Chat messages and SMS ([`ChatRecord`]).
     #[n(5, since = 4)]
     Chat,
+    /// The queue log ([`QueueRecord`]).
+    #[n(6, since = 6)]
+    Queues,
 }
 
 /// One record of an archive stream.
@@ -123,6 +127,9 @@ pub enum ArchivePayload {
     /// In [`Stream::Chat`].
     #[n(5, since = 4)]
     Chat(#[n(1)] Box<ChatRecord>),
+    /// In [`Stream::Queues`].
+    #[n(6, since = 6)]
+    Queue(#[n(1)] Box<QueueRecord>),
 }
 
 /// The head of a stream, kept in the replicated state.

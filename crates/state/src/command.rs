@@ -491,6 +491,9 @@ pub enum Command {
     /// Sets up survival mode, or books what a node has done in it.
     #[n(122, since = 6)]
     Survival(#[n(1)] Box<crate::survival::SurvivalAction>),
+    /// An action in a tenant's call centre.
+    #[n(123, since = 6)]
+    Queue(#[n(1)] TenantId, #[n(2)] Box<crate::queues::QueueAction>),
 }
 
 impl From<Action> for Command {

@@ -221,6 +221,9 @@ pub enum EventKind {
     /// `trash.restored`, `trash.purged`
     #[n(64, since = 5)]
     Trash(#[n(1)] crate::trash::TrashAction, #[n(2)] crate::config::Kind),
+    /// `agent.logged_in` or `agent.logged_out`, for a single queue
+    #[n(65, since = 6)]
+    QueueLogin(#[n(1)] Box<crate::queues::QueueLogin>),
 }
 
 impl EventKind {
@@ -285,6 +288,8 @@ impl EventKind {
             EventKind::Agent(_, Some(Absence::Paused(_))) => "agent.paused",
             EventKind::Agent(_, Some(Absence::LoggedOut)) => "agent.left",
             EventKind::Agent(_, None) => "agent.back",
+            EventKind::QueueLogin(login) if login.is_logged_in => "agent.logged_in",
+            EventKind::QueueLogin(_) => "agent.logged_out",
             EventKind::Conference(news) => news.kind.name(),
             EventKind::Recording(news) => news.kind.name(),
             EventKind::Monitor(news) if news.mode.is_some() => "call.observed",

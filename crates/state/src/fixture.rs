@@ -278,7 +278,8 @@ pub(crate) fn cdrs(applied: &Applied) -> Vec<Cdr> {
         ArchivePayload::Event(_)
         | ArchivePayload::Audit(_)
         | ArchivePayload::Entry(_)
-        | ArchivePayload::Chat(_) => None,
+        | ArchivePayload::Chat(_)
+        | ArchivePayload::Queue(_) => None,
     };
     applied.archive.iter().filter_map(of).collect()
 }

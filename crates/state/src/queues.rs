@@ -1,13 +1,17 @@
 //! Call queues (ACD): callers, agents, distribution and statistics.
 
+mod action;
+mod audience;
 pub(crate) mod destinations;
 pub(crate) mod distribution;
 pub(crate) mod legacy;
+pub mod log;
 pub(crate) mod members;
 mod misses;
 mod old_system;
 pub(crate) mod queue;
 pub(crate) mod statistics;
+mod workplace;
 
 use std::collections::BTreeMap;
 
@@ -19,7 +23,10 @@ use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_table
 use tandem_callflow::QueueStep;
 use tandem_encoding::Record;
 
+pub use action::{QueueAction, QueueLogin};
+pub use audience::{DisplayLink, ReportMail, ReportPeriod};
 pub use members::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
+pub use workplace::QueueThresholds;
 
 /// A caller's position has the order of arrival in this many low bits, and the priority above them.
 const ARRIVAL_BITS: u32 = 56;
@@ -33,6 +40,12 @@ subject_tables! {
             /// Hourly queue and agent statistics, by tenant and start of the hour.
             17 statistics: OrdMap<(TenantId, ClusterTime, StatsSubject), QueueStats>
                 => Owner::Key(|tenant| (tenant, ClusterTime(0), StatsSubject::FIRST)),
+            /// The records of the queue log that are not in the archive yet.
+            67 open: OrdMap<log::OpenKey, log::QueueRecord> => Owner::Key(|tenant| (tenant, ClusterTime(0), 0)),
+            /// The mailed reports, by tenant and user.
+            68 report_mails: OrdMap<(TenantId, String), ReportMail> => Owner::Key(|tenant| (tenant, String::new())),
+            /// The wallboard's display links, by tenant and ID.
+            69 displays: OrdMap<(TenantId, String), DisplayLink> => Owner::Key(|tenant| (tenant, String::new())),
         }
         derived {
             /// Waiting callers that are not currently offered to an agent, by tenant, queue and position.
@@ -52,6 +65,9 @@ impl Subject for Queues {
         if change.kind == Kind::Queue {
             self.sync_available_time(common, change.owner);
         }
+        if change.removes(Kind::User) {
+            self.report_mails.remove(&(change.owner, change.key.to_owned()));
+        }
         if change.removes(Kind::Extension) {
             self.agents.remove(&(change.owner, change.key.to_owned()));
         }
@@ -61,7 +77,9 @@ impl Subject for Queues {
         None
     }
 
-    fn erase(&mut self, _: &Common, _: &Person) {}
+    fn erase(&mut self, _: &Common, person: &Person) {
+        self.erase_open_records(person);
+    }
 
     fn shift_times(&mut self, _: &Common, by_ms: i64) {
         self.agents.shift_times(by_ms);
@@ -78,6 +96,14 @@ impl Common {
 }
 
 impl Queues {
+    /// Whether an agent of the queue has logged out neither of it nor of all queues.
+    pub fn is_logged_in(&self, tenant: TenantId, queue: &str, agent: &str) -> bool {
+        self.agents.get(&(tenant, agent.to_owned())).is_none_or(|status| {
+            status.absence != Some(Absence::LoggedOut)
+                && !status.logged_out_of.iter().any(|left| left == queue)
+        })
+    }
+
     /// The position of the caller who joins a queue next with this priority.
     pub fn next_position(&self, common: &Common, priority: u32) -> u64 {
         let rank = QueueStep::PRIORITY_MAX.saturating_sub(priority);

@@ -32,7 +32,7 @@ pub(crate) use translation::IMPORTED;
 pub use translation::Translation;
 
 /// The streams whose records travel. Events and audit records stay.
-pub const STREAMS: [Stream; 3] = [Stream::Ledger, Stream::Cdrs, Stream::Chat];
+pub const STREAMS: [Stream; 4] = [Stream::Ledger, Stream::Cdrs, Stream::Chat, Stream::Queues];
 
 /// A table's number, and an encoded key and value of it.
 pub type Row = (u64, Vec<u8>);

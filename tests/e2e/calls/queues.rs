@@ -2,6 +2,7 @@
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};
+use crate::support::mails::{MailServer, header};
 use crate::support::phone::{Call, Phone};
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
@@ -245,4 +246,44 @@ fn a_caller_keeps_its_place_when_an_agent_answers_and_hangs_up_at_once() {
     await_wallboard(&demo, 1, &[&a, &b], ["paused", "away"]);
     let from = Phone::registered(&demo, &y, 3).incoming().invite.get("From").map(str::to_owned);
     assert!(from.is_some_and(|from| from.contains(&format!("sip:{}@", a.number))));
+}
+
+#[test]
+fn a_calls_outcome_score_and_mailed_report_survive_its_node() {
+    let pop = "https://crm.example/?q={caller}";
+    let (demo, [a, _, x, _]) =
+        queue_demo(&json!({"outcomes": ["sale"], "survey": "enter-number", "screen_pop": pop}));
+    let send = |method: &str, path: &str, body: Value| {
+        let (status, text) = demo.request(2, method, path, &body.to_string()).expect("the node answers");
+        assert!(status < 300, "{path}: {text}");
+    };
+    let ann = Baresip::start(&a, demo.host(), demo.sip(1), 500.0);
+    let mut agent = Phone::registered(&demo, &x, 2);
+    demo.await_registrations(1, &a, 1);
+    ann.command("dial", &format!("sip:700@{}", a.domain));
+    let mut call = answer_next(&mut agent);
+    hang_up_after_a_conversation(&mut agent, &mut call);
+    let report = || demo.items(3, "/v1/tenants/acme/reports/queues?by=outcome");
+    press_1_until(&ann, || report().first().is_some_and(|row| row["scores"] == 1));
+    demo.await_no_calls(&a);
+    demo.kill(1);
+
+    let path = format!("/v1/tenants/acme/agents/{}/workplace?consistent=true", x.number);
+    let (_, text) =
+        eventually(SOON, "the workplace", || demo.get(2, &path).ok().filter(|(status, _)| *status == 200));
+    let last = serde_json::from_str::<Value>(&text).expect("JSON")["calls"][0].take();
+    assert_eq!(last["screen_pop"], pop.replace("{caller}", &a.number));
+    let id = last["id"].as_str().expect("an ID");
+    send("PUT", &format!("/v1/tenants/acme/queue-calls/{id}/outcome"), json!({"outcome": "sale"}));
+    let row = eventually(SOON, "the outcome", || report().pop().filter(|row| row["key"] == "sale"));
+    assert_eq!(json!([row["answered"], row["score"]]), json!([1, 1.0]));
+
+    let server = MailServer::start("queue-report");
+    let relay = json!({"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port), "from": "pbx@provider.example"});
+    let acme = json!({"name": "acme", "users": [{"email": "sue@acme.example", "role": "supervisor"}],
+        "brand": {"name": "Acme", "mail_from": "phones@acme.example"}});
+    send("POST", "/v1/config", json!({"mail_relays": [relay], "tenants": [acme]}));
+    send("PUT", "/v1/tenants/acme/report-mails/sue@acme.example", json!({"every": "week"}));
+    let mail = eventually(Duration::from_secs(30), "the report", || server.mails().pop());
+    assert!(header(&mail, "From").contains("phones@acme.example") && mail.contains("agents.csv"), "{mail}");
 }

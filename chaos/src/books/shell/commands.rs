@@ -36,7 +36,7 @@ commands! {
         generated: RaiseApplyVersion Configure CreateCall Checkpoint EndCall Salvage PostEntry OpenPeriods Rerate;
         others: Commerce Integration Invoice Time MoveCall ConfigureIf Trash Tick StepTime NodeStarted NodeRemoved
             Bind Unbind RefuseCall Renew ExpireLease EndLease Audit UseClusterKey Drain ServeSip ReportAuthFailures
-            LiftBan LiftBlock AdvanceFeed SetAgentStatus Moderate SetRecording SetTrunkRegistration JoinInteraction
+            LiftBan LiftBlock AdvanceFeed SetAgentStatus Queue Moderate SetRecording SetTrunkRegistration JoinInteraction
             Privacy Emergency RegisterAddress StoreResponse LockKey Advance OfferCalls RingGroup Move
             Import Alerts Survival;
     }

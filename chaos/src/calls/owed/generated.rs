@@ -1,5 +1,7 @@
 //! Rules that hold amid any generated scenario: with its settings and devices, and while its calls go on.
 
+use serde_json::{Value, json};
+
 use super::*;
 use crate::calls::Generator;
 use crate::calls::model::Model;
@@ -82,6 +84,94 @@ fn a_handover_takes_the_conversation_to_a_person_and_never_to_a_mailbox() {
             office.talk(mobile, other) && !office.talk(by, other),
             "the mobile has not got the conversation",
         )?;
+        Ok(true)
+    });
+}
+
+/// For each feature: the extension's settings, those of queue 122, the steps, and who then talks with the PSTN party.
+/// `E` stands for the extension, and `P` for that party. `N` is its number.
+const FEATURES: [[&str; 4]; 9] = [
+    [r#""ring_mobile": true"#, "", "dial P +E, answer mE, press mE 1", "mE"],
+    [r#""ring_mobile": true"#, r#""agents": ["E"]"#, "dial P +122, answer mE, press mE 1", "mE"],
+    [r#""do_not_disturb": true"#, "", "from-mobile, answer mE, press mE 1, answer P", "mE"],
+    [r#""forward": {"always": "voicemail"}, "forward_except": ["N"]"#, "", "dial P +E, answer E", "E"],
+    [r#""forward_internal": {"always": "voicemail"}"#, "", "dial P +E, answer E", "E"],
+    [r#""call_barring": ["deny N"]"#, "", "dial E P, wait 0, dial P +E, answer E", "E"],
+    ["", r#""unstaffed": {"extension": "E"}"#, "dial P +122, answer E", "E"],
+    ["", r#""exit_key": "0", "exit": {"extension": "E"}"#, "dial P +122, press P 0, answer E", "E"],
+    [
+        "",
+        r#""agents": ["E"], "survey": "enter-number", "wrap_up": "0s""#,
+        "dial P +122, answer E, hangup E, press P 5, dial P +122, answer E",
+        "E",
+    ],
+];
+
+#[test]
+fn the_features_of_queues_and_mobiles_connect_their_callers() {
+    amid_scenarios(|office, setup, _, fault| {
+        // A call that still looks for a party could take the chosen ones, so only the conversations go on.
+        let seeker = |office: &Office| {
+            let talks = |party: Party| {
+                office.seen.hears.iter().any(|(one, other)| *one == party && office.talk(*one, *other))
+            };
+            let mut all = office
+                .seen
+                .lines
+                .iter()
+                .filter(|(party, lines)| lines.len() > 1 || !talks(**party))
+                .map(|(party, _)| *party);
+            all.next().map(|party| {
+                format!("{} {party}", if office.has(party, LineState::Ringing) { "reject" } else { "hangup" })
+            })
+        };
+        for _ in 0..10 {
+            seeker(office).into_iter().for_each(|step| office.take(&step));
+        }
+        if seeker(office).is_some() {
+            return Ok(false);
+        }
+        let is_free = |party: &Party| {
+            let is_plain = !setup.is_offline(*party)
+                && setup.redirect(*party).is_none()
+                && setup.forwards_back(*party).is_none();
+            is_plain && !setup.has(&Setting::Mailbox { of: *party }) && !office.seen.lines.contains_key(party)
+        };
+        let is_idle = |of: &u16| {
+            office.seen.agents.get(of).is_none_or(|state| *state == crate::calls::system::AgentState::Idle)
+        };
+        let of = [102, 103, 104]
+            .into_iter()
+            .filter(is_idle)
+            .find(|of| [Party::Phone(*of), Party::Mobile(*of)].iter().all(is_free));
+        let parties = of.zip((1..=3).map(Party::Pstn).find(is_free));
+        let is_limited = setup.0.iter().any(|one| matches!(one, Setting::Limit { .. }));
+        let Some((of, outside)) = parties.filter(|_| !is_limited) else { return Ok(false) };
+        let [own, queue, steps, taker] = FEATURES[office.transcript.len() % FEATURES.len()].map(|text| {
+            text.replace('E', &of.to_string())
+                .replace('P', &outside.to_string())
+                .replace('N', &outside.number())
+        });
+        let [mut own, mut queue] =
+            [own, queue].map(|fields| serde_json::from_str::<Value>(&format!("{{{fields}}}")).unwrap());
+        (own["number"], own["mobile"]) = (of.to_string().into(), Party::Mobile(of).number().into());
+        (own["srtp"], queue["name"]) = (setup.has_srtp(Party::Phone(of)).into(), "n122".into());
+        own["forward"] = own["forward"].as_object().cloned().unwrap_or_default().into();
+        own["do_not_disturb"] = (own["do_not_disturb"] == true).into();
+        queue["agents"] = queue["agents"].as_array().cloned().unwrap_or_default().into();
+        office.transcript += &format!("# {own} {queue}\n");
+        office
+            .simulation
+            .configure(json!({"tenants": [{"name": "acme", "extensions": [own], "queues": [queue]}]}));
+        for step in steps.split(", ") {
+            if step == "from-mobile" {
+                office.simulation.originate(of, outside.number(), true);
+            }
+            office.take(&step.replace("from-mobile", "wait 0"));
+        }
+        office.take(&format!("wait 0{fault}"));
+        let is_single = office.seen.lines.get(&outside).is_some_and(|lines| lines.len() == 1);
+        require(is_single && office.talk(outside, party_named(&taker)), "the caller is not connected")?;
         Ok(true)
     });
 }

@@ -34,6 +34,7 @@ fn each_end_of_a_wait_has_its_destination_also_after_a_takeover() {
         ),
         ("dnd 102", json!({"exit_key": "0"}), "dial p1 +121, press p1 5, press p1 0", "104"),
         ("dnd 102", json!({"exit_key": "0", "exit": own}), "dial p1 +121, press p1 0", "103"),
+        ("", json!({"exit_key": "0"}), "dial p1 +121, press p1 0, reject 102", "104"),
         ("offline 102, forward 104 always 103", json!({}), "dial p1 +121", "103"),
         ("offline 102", json!({"unstaffed": {"number": Party::Pstn(2).number()}}), "dial p1 +121", "p2"),
     ];
@@ -75,4 +76,47 @@ fn an_agent_who_misses_calls_in_a_row_is_paused_until_coming_back() {
     assert_eq!(office.ringing_after("wait 0"), "");
     assert_eq!(office.seen.agents[&102], AgentState::Unavailable);
     assert_eq!(office.ringing_after("toggle 102 45"), "102");
+}
+
+#[test]
+fn an_agent_leaves_one_queue_and_stays_in_the_other() {
+    for (codes, to, expected) in [
+        ("46121", "+121", "104"),
+        ("46121", "+122", "102"),
+        ("46121, toggle 102 46121", "+121", "102"),
+        ("46, toggle 102 46122", "+121", "104"),
+        ("46, toggle 102 46122", "+122", "102"),
+        ("46121, toggle 102 46122, toggle 102 46", "+121", "102"),
+    ] {
+        let mut office = office("members 122 102", json!({"unstaffed": {"extension": "104"}}));
+        assert_eq!(
+            office.ringing_after(&format!("toggle 102 {codes}, dial p1 {to}")),
+            expected,
+            "{}",
+            office.transcript
+        );
+    }
+}
+
+#[test]
+fn the_survey_follows_only_the_hang_up_of_the_agent_who_answered() {
+    for (settings, steps, last, score) in [
+        ("", "answer 102, hangup 102", "102", Some(4.0)),
+        ("", "answer 102 & kill 1 900, hangup 102", "102", Some(4.0)),
+        ("", "answer 102, hangup 102 & kill 1 900", "102", Some(4.0)),
+        ("record 102", "answer 102, hold 102, resume 102, hangup 102, press p1 9", "102", Some(4.0)),
+        ("ring-mobile 102", "answer m102, press m102 1, hangup m102", "102", Some(4.0)),
+        ("", "answer 102, hold 102, hangup 102", "102", None),
+        ("", "answer 102, blind-transfer 102 104, answer 104, hangup 104", "104", None),
+        ("", "answer 102, hangup 102, wait 0, wait 0, wait 0, wait 0", "102", None),
+    ] {
+        let mut office = office(settings, json!({"survey": "enter-number"}));
+        office.ringing_after(&format!("dial p1 +121, {steps}"));
+        assert_eq!(office.seen.lines.contains_key(&CALLER), score.is_some(), "{}", office.transcript);
+        assert!(office.seen.recordings.is_empty(), "{}", office.transcript);
+        office.ringing_after(if score.is_some() { "press p1 4" } else { "wait 0" });
+        let row = office.simulation.queue_report(1, tandem_reports::queues::QueuesBy::Agent, "102");
+        let by = office.simulation.history(1).remove(0).answered_by.map(|party| party.number);
+        assert_eq!((row.answered, row.score, by.as_deref()), (1, score, Some(last)), "{}", office.transcript);
+    }
 }

@@ -102,3 +102,45 @@ fn forwards_follow_the_caller() {
         assert_eq!(office.ringing_after(steps), expected, "{}", office.transcript);
     }
 }
+
+#[test]
+fn a_call_from_the_mobile_is_the_extensions_own() {
+    let mut from_desk = Office::with("");
+    from_desk.take("dial 102 p1");
+    for fault in ["", " & kill 1 900", " & kill 2 900", " & kill 3 900", " & drain 1 900"] {
+        let mut office = Office::with("dnd 102, forward 102 always 103");
+        office.simulation.originate(102, CALLER.number(), true);
+        assert_eq!(office.ringing_after("wait 0"), "m102");
+        assert_eq!(office.ringing_after("answer m102"), "", "a mailbox may have answered");
+        assert_eq!(office.ringing_after(&format!("press m102 1{fault}")), "p1", "{}", office.transcript);
+        assert_eq!(office.seen.lines[&CALLER], from_desk.seen.lines[&CALLER]);
+        office.ringing_after("answer p1");
+        assert!(office.talk(CALLER, MOBILE) && office.seen.blf[&(1, "102".to_owned())] == Blf::Busy);
+        office.ringing_after("dtmf-transfer m102 104, answer 104");
+        assert!(office.talk(CALLER, RECEPTION), "{}", office.transcript);
+        office.ringing_after("wait 0, wait 0, wait 0, hangup p1");
+        let call = office.simulation.history(1).remove(0);
+        let paid = call.cdrs.iter().filter(|cdr| cdr.cost.is_some() && cdr.billed_s > 0);
+        let paid = Vec::from_iter(
+            paid.map(|cdr| (cdr.from.number.as_str(), cdr.to.number.clone(), cdr.billed_s / 4)),
+        );
+        assert_eq!(
+            paid,
+            [("102", MOBILE.number(), 4), ("102", CALLER.number(), 6)],
+            "in steps\n{}",
+            office.transcript
+        );
+        assert_eq!((call.from.number.as_str(), call.dialled.number), ("102", CALLER.number()));
+    }
+}
+
+#[test]
+fn the_mobiles_mailbox_places_no_call() {
+    let mut office = Office::with("mailbox m102");
+    office.simulation.originate(102, CALLER.number(), true);
+    for _ in 0..12 {
+        assert_eq!(office.ringing_after("wait 0").replace("m102", ""), "");
+    }
+    assert!(office.seen.lines.is_empty(), "{:?}", office.seen.lines);
+    assert_ne!(office.simulation.history(1)[0].outcome, tandem_reports::history::CallOutcome::Answered);
+}

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use tandem_reports::history::{History, Interaction};
+use tandem_reports::queues::{QueueQuery, QueueReport, QueueReportRow, QueuesBy};
 use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal};
 use tandem_state::config::{ConfigChange, ScheduledCall, ScheduledTarget};
 use tandem_state::{Cause, Command, QueueStats, TenantId};
@@ -29,12 +30,7 @@ impl Simulation {
 
     pub(super) fn request(&mut self, action: Action, tries: u32) {
         if let Action::ApiOriginate { from, to } = action {
-            let (id, to) = (format!("call-{}", self.proposals), ScheduledTarget::Number(to.dialled()));
-            let (calls, at) = (from.to_string(), self.state.time);
-            let call = ScheduledCall { id, calls, at, to, ..ScheduledCall::default() };
-            return self.commit_now(Command::Configure {
-                changes: vec![ConfigChange::put(tenant_name(tenant_of(from)), call)],
-            });
+            return self.originate(from, to.dialled(), false);
         }
         match action.controlled().map(|party| self.control(party, &action)) {
             Some(Err(ControlRefusal::Unsettled)) if tries < TRIES_MAX => {
@@ -43,6 +39,15 @@ impl Simulation {
             Some(Err(refusal)) => self.errors.push(format!("`{}` was refused: {refusal}", action.written())),
             Some(Ok(())) | None => {}
         }
+    }
+
+    pub fn originate(&mut self, from: Number, to: String, is_at_mobile: bool) {
+        let (id, to) = (format!("call-{}", self.proposals), ScheduledTarget::Number(to));
+        let (calls, at) = (from.to_string(), self.state.time);
+        let call = ScheduledCall { id, calls, at, to, is_at_mobile, ..ScheduledCall::default() };
+        self.commit_now(Command::Configure {
+            changes: vec![ConfigChange::put(tenant_name(tenant_of(from)), call)],
+        });
     }
 
     fn control(&mut self, party: Party, action: &Action) -> Result<(), ControlRefusal> {
@@ -137,6 +142,17 @@ impl Simulation {
         self.state.queues.queue_stats_since(&self.state.common, tenant, &format!("n{queue}"), 86_400_000)
     }
 
+    /// A row of a tenant's queue report for all time.
+    pub fn queue_report(&self, tenant: Tenant, by: QueuesBy, key: &str) -> QueueReportRow {
+        let (tenant, queues, now) = (self.tenant_id(tenant), &self.state.queues, self.state.time);
+        let query = QueueQuery::new(&self.state, tenant, Default::default()..now.plus_ms(1), by);
+        let (mut report, archived) =
+            (QueueReport::new(&query), self.queue_log.iter().filter(|one| one.tenant == tenant));
+        archived.chain(queues.open_records(tenant).map(|(_, one)| one)).for_each(|one| report.add(one));
+        queues.open_spans(tenant, now).for_each(|one| report.add(&one));
+        report.rows(&self.state).into_iter().find(|row| row.key == key).unwrap_or_default()
+    }
+
     /// The caller whom the extension's code would put on the blocklist.
     pub fn caller_to_block(&self, extension: Number) -> Option<&str> {
         let tenant = self.tenant_id(tenant_of(extension));
@@ -149,8 +165,20 @@ impl Simulation {
         let queues =
             TENANTS.into_iter().flat_map(|tenant| numbers(tenant, Kind::Queue)).filter_map(|queue| {
                 let all = self.queue_stats(queue);
-                (all.offered != all.answered + all.missed + all.left)
-                    .then(|| format!("queue {queue} has {all:?}"))
+                let reported = self.queue_report(tenant_of(queue), QueuesBy::Queue, &format!("n{queue}"));
+                let counts = |row: &QueueReportRow| {
+                    (
+                        row.offered,
+                        row.answered,
+                        row.abandoned,
+                        row.service_level_percent,
+                        row.answer_speed_s,
+                        row.talk_s,
+                    )
+                };
+                (all.offered != all.answered + all.missed + all.left
+                    || counts(&reported) != counts(&all.into()))
+                .then(|| format!("queue {queue} has {all:?}, and its report {reported:?}"))
             });
         calls.chain(queues).collect()
     }

@@ -67,10 +67,13 @@ impl Simulation {
         let (batch, position) = (Batch { stamp: self.now().cluster, proposals }, self.state.position + 1);
         // The invariants are checked with each observation.
         let mut applied = Arc::make_mut(&mut self.state).apply_unchecked(position, &batch);
-        self.cdrs.extend(applied.archive.into_iter().filter_map(|archived| match archived.record.payload {
-            ArchivePayload::Cdr(cdr) => Some(*cdr),
-            _ => None,
-        }));
+        for archived in applied.archive {
+            match archived.record.payload {
+                ArchivePayload::Cdr(cdr) => self.cdrs.push(*cdr),
+                ArchivePayload::Queue(record) => self.queue_log.push(*record),
+                _ => {}
+            }
+        }
         if !applied.events.is_empty() {
             NODES.into_iter().for_each(|node| self.later(0, node, Event::Follow(applied.events.clone())));
         }

@@ -8,7 +8,8 @@ use crate::world::history::History;
 use crate::world::replica::Replica;
 
 pub(super) fn equal_and_chained(history: &History, replicas: &[&Replica]) -> CheckResult {
-    for stream in [Stream::Cdrs, Stream::Events, Stream::Audit, Stream::Ledger, Stream::Chat] {
+    for stream in [Stream::Cdrs, Stream::Events, Stream::Audit, Stream::Ledger, Stream::Chat, Stream::Queues]
+    {
         let expected: Vec<_> = history.archive().filter(|record| record.stream == stream).collect();
         let head = expected.iter().fold(StreamHead::default(), |head, record| head.after(&encode(*record)));
         for replica in replicas {

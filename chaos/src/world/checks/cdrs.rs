@@ -77,6 +77,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::Import(_)
             | Command::Move(_)
             | Command::Survival(_)
+            | Command::Queue(..)
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Privacy(_)

@@ -5,7 +5,7 @@
 //! adds the rows of some CDRs and moves the position, so each CDR counts once.
 //!
 //! Keys: `W term 0 start seq` -> tenant; `R ...` -> totals (see [`traffic`]); `P`, `Q` -> the next CDR to add to
-//! each [`Part`]. The rows of [`sales`](super::sales) are added with them.
+//! each [`Part`]. The rows of [`sales`](super::sales) and of the [queue log](super::queue_log) are added with them.
 //!
 //! A history that is far behind skips to the newest CDR, and adds the skipped ones from there backwards. `QL` and `QH`
 //! are the bounds of that gap.
@@ -18,6 +18,7 @@ use std::sync::PoisonError;
 use tandem_encoding::{Record, encode};
 use tandem_reports::endpoints::is_impaired;
 use tandem_reports::quality::{QualityRollups, QualityTotals};
+use tandem_reports::queues::{self, QueueTotals};
 use tandem_reports::traffic::{self, Totals};
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
 use tandem_state::{Cause, Cdr, InteractionId, TenantId};
@@ -97,6 +98,11 @@ pub fn plain_number(number: &str) -> String {
     number.chars().filter(|c| !matches!(c, '+' | ' ' | '-' | '(' | ')' | '.' | '\0')).collect()
 }
 
+/// The row with the next record of the ledger or the queue log to add.
+fn position_key(stream: Stream) -> &'static [u8] {
+    if stream == Stream::Ledger { b"Y" } else { b"X" }
+}
+
 fn number_row(key: &[u8], number: u64) -> (Vec<u8>, Vec<u8>) {
     (key.to_vec(), number.to_be_bytes().to_vec())
 }
@@ -134,23 +140,25 @@ fn search_and_report_rows(cdrs: &[(u64, Cdr)]) -> Rows {
     rows
 }
 
-/// All rows of consecutive records, for a closed period.
+/// All rows of consecutive records.
 pub(super) fn rows_of(records: Vec<ArchiveRecord>) -> Rows {
-    let (mut rows, mut cdrs) = (Rows::new(), Vec::new());
+    let (mut rows, mut cdrs, mut queued) = (Rows::new(), Vec::new(), Vec::new());
     for record in records {
         match record.payload {
             ArchivePayload::Cdr(cdr) => cdrs.push((record.seq, *cdr)),
             ArchivePayload::Entry(entry) => rows.extend(super::sales::row(record.seq, &entry)),
+            ArchivePayload::Queue(one) => queued.push((record.seq, *one)),
             _ => {}
         }
     }
+    rows.extend(super::queue_log::rows(queued));
     rows.extend(search_and_report_rows(&cdrs));
     rows.extend(super::history::history_rows(&cdrs));
     rows
 }
 
 fn is_rollup(key: &[u8]) -> bool {
-    matches!(key.first(), Some(b'R' | b'Q'))
+    matches!(key.first(), Some(&(b'R' | b'Q' | queues::ROLLUPS)))
 }
 
 /// The sum of a rollup's values. `None` for another kind of key.
@@ -168,6 +176,7 @@ pub(super) fn sum(key: &[u8], values: &[Cow<'_, [u8]>]) -> Result<Option<Vec<u8>
     match key.first() {
         _ if !is_rollup(key) => Ok(None),
         Some(b'R') => fold(values, Totals::add).map(Some),
+        Some(&queues::ROLLUPS) => fold(values, QueueTotals::add).map(Some),
         _ => fold(values, QualityTotals::add).map(Some),
     }
 }
@@ -222,12 +231,48 @@ impl Archive {
         Ok(())
     }
 
-    /// Adds one batch to each part. Returns how many CDRs below `end`, or ledger entries, are still missing.
+    /// Adds one batch to each part. Returns how many CDRs below `end`, or other records, are still missing.
     pub(super) fn add_batch(&self, index: &SledIndex, end: u64) -> Result<u64, ArchiveError> {
         let missing = self.add_to_part(index, Part::SearchAndReports, end)?;
         self.skip_history(index, end, QUERY_LAG_MAX)?;
         let history = self.add_to_part(index, Part::History, end)? + self.narrow_history_gap(index)?;
-        Ok(missing.max(history).max(self.add_sales(index)?))
+        let others = self.add_records(index, Stream::Ledger)?.max(self.add_records(index, Stream::Queues)?);
+        Ok(missing.max(history).max(others))
+    }
+
+    /// The index, once it has the rows of each record of the ledger or the queue log that was applied before the call.
+    pub(super) fn current_catalog_of(&self, stream: Stream) -> Result<Index, ArchiveError> {
+        let index = self.shared.current_index()?;
+        let (done, end) =
+            (|| self.next_to_add(index.open(), stream, position_key(stream)), index.next(stream)?);
+        if end.saturating_sub(done()?) > QUERY_LAG_MAX {
+            return Err(ArchiveError::Rebuilding {
+                percent: u8::try_from(done()? * 100 / end).unwrap_or(99),
+            });
+        }
+        while done()? < end {
+            self.add_records(index.open(), stream)?;
+        }
+        Ok(index)
+    }
+
+    /// Adds one batch of the ledger or the queue log. Returns how many records are still missing.
+    fn add_records(&self, index: &SledIndex, stream: Stream) -> Result<u64, ArchiveError> {
+        let _only_writer = self.shared.catalog_writer.lock().unwrap_or_else(PoisonError::into_inner);
+        let (first, end) = (self.next_to_add(index, stream, position_key(stream))?, index.next(stream)?);
+        if first >= end {
+            return Ok(0);
+        }
+        let stored = (first..end).zip(self.shared.stored_from(stream, first, BATCH_BYTES)?);
+        let records: Vec<ArchiveRecord> = stored.map(|(_, one)| one.decode()).collect::<Result<_, _>>()?;
+        let next = first + records.len() as u64;
+        if next == first {
+            return Err(ArchiveError::Storage(format!("{stream:?} record {first} cannot be read")));
+        }
+        let mut rows = with_stored_sums(index, rows_of(records))?;
+        rows.push(number_row(position_key(stream), next));
+        index.insert_all(rows)?;
+        Ok(end - next)
     }
 
     fn add_to_part(&self, index: &SledIndex, part: Part, end: u64) -> Result<u64, ArchiveError> {

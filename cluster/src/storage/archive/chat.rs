@@ -139,7 +139,7 @@ mod tests {
         assert_eq!((texts(&first.items), texts(&second.items)), (vec!["1/2"], vec!["1/1"]));
         assert_eq!((&second.items[0].sms, second.next_cursor), (&Some(sms(DeliveryState::Delivered)), None));
         assert_eq!(archive.sms_messages(TenantId(2), None, 1).unwrap().items, []);
-        assert_eq!(archive.shared.verify().unwrap().map(|head| head.count), [0, 0, 0, 0, 7]);
+        assert_eq!(archive.shared.verify().unwrap().map(|head| head.count), [0, 0, 0, 0, 7, 0]);
         store.sync_handle().close().await;
     }
 }

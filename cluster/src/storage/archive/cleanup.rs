@@ -62,7 +62,8 @@ impl Archive {
         let _only_cleanup = self.lock_cleanup();
         self.shared.gaps.check_none()?;
         let mut digests = Vec::new();
-        for stream in STREAMS.into_iter().filter(|stream| *stream != Stream::Ledger) {
+        let is_known = |stream| stream != Stream::Queues || !crate::legacy::lacks_queue_log(state);
+        for stream in STREAMS.into_iter().filter(|stream| *stream != Stream::Ledger && is_known(*stream)) {
             let floor = state.privacy.edits(stream).floor;
             let head = state.archive.head(stream);
             let proof = Proof::at(stream, floor);

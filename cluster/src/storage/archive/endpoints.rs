@@ -1,8 +1,9 @@
-//! Finds the reports that a CDR's phones have published.
+//! Finds the events about phones: their quality reports, and their last registrations.
 
 use tandem_state::archive::{ArchivePayload, Stream};
+use tandem_state::config::Kind;
 use tandem_state::phones::{Endpoint, PhoneReport};
-use tandem_state::{Cdr, ClusterTime, EventKind};
+use tandem_state::{Cdr, ClusterTime, Event, EventKind, TenantId};
 
 use super::index::{ALWAYS, keys, last_number};
 use super::{Archive, ArchiveError};
@@ -11,6 +12,15 @@ use super::{Archive, ArchiveError};
 const REPORTS_MAX: usize = 8;
 
 impl Archive {
+    /// The last retained event `registration.removed` of an extension.
+    pub fn last_unbinding(&self, tenant: TenantId, number: &str) -> Result<Option<Event>, ArchiveError> {
+        let found =
+            self.shared.current_index()?.last_unbinding(tenant, keys::resource(Kind::Extension, number))?;
+        let record = found.map(|seq| self.record(Stream::Events, seq)).transpose()?;
+        Ok(record
+            .and_then(|one| if let ArchivePayload::Event(event) = one.payload { Some(*event) } else { None }))
+    }
+
     /// The reports that an endpoint has published about its call, each with its time of arrival.
     pub fn phone_reports(
         &self,

@@ -11,6 +11,7 @@ mod part;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
@@ -109,6 +110,40 @@ impl Index {
     ) -> impl Iterator<Item = Result<Row, ArchiveError>> {
         let parts = self.parts(stream).into_iter().filter(move |part| part.overlaps(&times));
         parts.flat_map(move |part| part.rows(keys.clone(), Order::Ascending))
+    }
+
+    /// The greatest keys whose rows are accepted, for a kind of key whose ranges overlap between periods.
+    pub(super) fn greatest_keys(
+        &self,
+        stream: Stream,
+        keys: Range<Vec<u8>>,
+        times: Range<ClusterTime>,
+        limit: usize,
+        accept: &impl Fn(&[u8], &[u8]) -> Result<bool, ArchiveError>,
+    ) -> Result<BTreeSet<sled::IVec>, ArchiveError> {
+        let mut found = BTreeSet::new();
+        for part in self.parts(stream).iter().rev().filter(|part| part.overlaps(&times)) {
+            for row in part.rows(keys.clone(), Order::Descending) {
+                let (key, value) = row?;
+                if found.len() == limit && found.first() > Some(&key) {
+                    break;
+                }
+                if accept(&key, &value)? && found.insert(key) && found.len() > limit {
+                    found.pop_first();
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// The sequence number of the last event by which an extension lost a registration.
+    pub(super) fn last_unbinding(
+        &self,
+        tenant: TenantId,
+        extension: u64,
+    ) -> Result<Option<u64>, ArchiveError> {
+        let key = |seq| keys::unbinding(tenant, extension, seq);
+        Ok(self.newest(Stream::Events, key(self.first(Stream::Events))..key(u64::MAX), 1)?.pop())
     }
 
     /// The greatest keys, for a kind of key that grows with the stream. Returns the last eight bytes of each row.

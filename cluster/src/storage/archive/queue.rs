@@ -203,7 +203,7 @@ mod tests {
             move || {
                 for _ in 0..PARTS {
                     let stored = StoredRecord(vec![0; QUEUED_BYTES_MAX / 4]);
-                    let record = PendingRecord { stream: Stream::Audit, key: IndexKey::Audit, stored };
+                    let record = PendingRecord { stream: Stream::Audit, key: IndexKey::None, stored };
                     queue.push(vec![record]).unwrap();
                 }
             }

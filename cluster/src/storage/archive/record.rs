@@ -10,8 +10,8 @@ use super::ArchiveError;
 use crate::version::read_stored;
 
 /// The streams, in the order of [`PerStream`] arrays.
-pub(crate) const STREAMS: [Stream; 5] =
-    [Stream::Cdrs, Stream::Events, Stream::Audit, Stream::Ledger, Stream::Chat];
+pub(crate) const STREAMS: [Stream; 6] =
+    [Stream::Cdrs, Stream::Events, Stream::Audit, Stream::Ledger, Stream::Chat, Stream::Queues];
 
 /// One value for each stream.
 pub(crate) type PerStream<T> = [T; STREAMS.len()];
@@ -24,6 +24,7 @@ pub(crate) fn ordinal(stream: Stream) -> usize {
         Stream::Audit => 2,
         Stream::Ledger => 3,
         Stream::Chat => 4,
+        Stream::Queues => 5,
     }
 }
 
@@ -35,6 +36,7 @@ pub(crate) fn directory(stream: Stream) -> &'static str {
         Stream::Audit => "audit",
         Stream::Ledger => "ledger",
         Stream::Chat => "chat",
+        Stream::Queues => "queues",
     }
 }
 

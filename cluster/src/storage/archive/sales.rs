@@ -4,21 +4,16 @@
 //! `Y` -> the next ledger record to add.
 
 use std::ops::Range;
-use std::sync::PoisonError;
 
 use tandem_encoding::encode;
-use tandem_state::archive::{ArchivePayload, Stream};
+use tandem_state::archive::Stream;
 use tandem_state::billing::money::Money;
 use tandem_state::{ClusterTime, EntryKind, LedgerEntry, TenantId};
 
-use super::catalog::{BATCH_BYTES, QUERY_LAG_MAX};
-use super::index::keys::Rows;
 use super::runs::number;
-use super::sled_index::SledIndex;
 use super::{Archive, ArchiveError};
 use crate::version::read_stored;
 
-const POSITION: &[u8] = b"Y";
 /// The seller's offset in a key.
 const SELLER_AT: usize = 17;
 const KINDS: [EntryKind; 4] = [EntryKind::Invoice, EntryKind::Order, EntryKind::Charge, EntryKind::Sms];
@@ -56,14 +51,7 @@ impl Archive {
         period: Range<ClusterTime>,
         visit: &mut dyn FnMut(Sale),
     ) -> Result<(), ArchiveError> {
-        let index = self.shared.current_index()?;
-        let (done, end) = (self.sales_position(index.open())?, index.next(Stream::Ledger)?);
-        if end.saturating_sub(done) > QUERY_LAG_MAX {
-            return Err(ArchiveError::Rebuilding { percent: u8::try_from(done * 100 / end).unwrap_or(99) });
-        }
-        while self.sales_position(index.open())? < end {
-            self.add_sales(index.open())?;
-        }
+        let index = self.current_catalog_of(Stream::Ledger)?;
         for row in index.rows_within(Stream::Ledger, key(period.start, 0)..key(period.end, 0), period) {
             let (found, value) = row?;
             let (tenant, kind, price) = read_stored::<(TenantId, EntryKind, Money)>(&value)
@@ -73,36 +61,11 @@ impl Archive {
         }
         Ok(())
     }
-
-    /// Adds one batch of ledger records. Returns how many are still missing.
-    pub(super) fn add_sales(&self, index: &SledIndex) -> Result<u64, ArchiveError> {
-        let _only_writer = self.shared.catalog_writer.lock().unwrap_or_else(PoisonError::into_inner);
-        let (first, end) = (self.sales_position(index)?, index.next(Stream::Ledger)?);
-        if first >= end {
-            return Ok(0);
-        }
-        let (mut rows, mut next) = (Rows::new(), first);
-        for (seq, stored) in (first..end).zip(self.shared.stored_from(Stream::Ledger, first, BATCH_BYTES)?) {
-            if let ArchivePayload::Entry(one) = stored.decode()?.payload {
-                rows.extend(row(seq, &one));
-            }
-            next = seq + 1;
-        }
-        if next == first {
-            return Err(ArchiveError::Storage(format!("ledger record {first} cannot be read")));
-        }
-        rows.push((POSITION.to_vec(), next.to_be_bytes().to_vec()));
-        index.insert_all(rows)?;
-        Ok(end - next)
-    }
-
-    fn sales_position(&self, index: &SledIndex) -> Result<u64, ArchiveError> {
-        self.next_to_add(index, Stream::Ledger, POSITION)
-    }
 }
 
 #[cfg(test)]
 mod tests {
+    use tandem_state::archive::ArchivePayload;
     use tandem_state::billing::Booking;
     use tandem_state::{NewEntry, NodeId, Principal};
 

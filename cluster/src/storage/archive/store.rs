@@ -202,7 +202,7 @@ impl ArchiveStore {
             *head = next;
             self.fetched_names.extend(record.as_ref().and_then(names::named_in));
             // A floor is not indexed.
-            let key = record.as_ref().map_or(IndexKey::Audit, IndexKey::from);
+            let key = record.as_ref().map_or(IndexKey::None, IndexKey::from);
             pending.push(PendingRecord { stream, key, stored });
         }
         self.enqueue(pending)
@@ -224,13 +224,14 @@ impl ArchiveStore {
     }
 
     fn head_mut(&mut self, stream: Stream) -> &mut StreamHead {
-        let [cdrs, events, audit, ledger, chat] = &mut self.heads;
+        let [cdrs, events, audit, ledger, chat, queues] = &mut self.heads;
         match stream {
             Stream::Cdrs => cdrs,
             Stream::Events => events,
             Stream::Audit => audit,
             Stream::Ledger => ledger,
             Stream::Chat => chat,
+            Stream::Queues => queues,
         }
     }
 

@@ -1,8 +1,7 @@
-//! Active calls and their control, queues, conferences and call flows.
+//! Active calls and their control, conferences and call flows.
 //!
 //! Active calls: list, inspect and hang up, and the busy state of extensions (BLF).
 
-pub(crate) mod agents;
 mod blocklist;
 pub(crate) mod call_control;
 pub(crate) mod call_handling;
@@ -12,7 +11,6 @@ mod feature_codes;
 pub(crate) mod flow_simulation;
 pub(crate) mod hours;
 pub(crate) mod parking;
-pub(crate) mod queue_statistics;
 mod ring_groups;
 pub(crate) mod scheduled_calls;
 pub(crate) mod streams;
@@ -45,7 +43,6 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
     table.route(handler!(hangup_any), Access::OPERATOR, BodyLimit::None, ListKind::No);
     table.route(handler!(hangup), Access::USER, BodyLimit::None, ListKind::No);
-    agents::add_to(table);
     ring_groups::add_to(table);
     blocklist::add_to(table);
     call_control::add_to(table);
@@ -56,7 +53,6 @@ pub(super) fn add_to(table: &mut RouteTable) {
     flow_simulation::add_to(table);
     hours::add_to(table);
     parking::add_to(table);
-    queue_statistics::add_to(table);
     scheduled_calls::add_to(table);
     streams::add_to(table);
 }

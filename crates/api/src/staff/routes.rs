@@ -17,7 +17,8 @@ const READ_BY_SUPPORT: &str = "alerts/history bans calls changes cluster denied-
     T/calls/*/quality-reports T/changes T/contacts T/devices T/emergency T/events T/explain T/feature-codes \
     T/flows T/greetings/* T/holiday-lists T/key-profiles T/locations T/mailboxes T/night-modes T/parking \
     T/queues T/queues/*/figures T/reach/* T/registrations T/registrations/refused T/reports/missed-calls \
-    T/reports/quality T/ring-group-members T/ring-groups T/rooms T/trash T/users T/users/*/view T/warnings";
+    T/reports/quality T/ring-group-members T/ring-groups T/rooms T/trash T/users T/users/*/view T/warnings \
+    T/agents/*/workplace T/queue-calls T/registrations/ended T/reports/queues T/wallboard";
 
 /// Lists whose items are audio.
 const LISTED_BY_SUPPORT: &str = "prompt-sets T/objects";
@@ -30,9 +31,9 @@ const READ_BY_BILLING: &str = "bank-transfers closed-periods dunning-policies ex
 /// [`super::check_change`] limits the fields.
 const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blocklist T/changes/*/undo \
     T/extensions/* T/holiday-lists/* T/night-modes/*/state T/numbers/* T/queues/* T/reach/* T/ring-groups/* \
-    T/ring-groups/*/members/*";
+    T/ring-groups/*/members/* T/agents/*/queues/* T/queues/*/agents/*";
 
-const DELETED_BY_SUPPORT: &str = "bans/* line-tests/*";
+const DELETED_BY_SUPPORT: &str = "bans/* line-tests/* T/queues/*/agents/*";
 
 const WRITTEN_BY_BILLING: &str = "bank-statements bank-transfers/*/assign bank-transfers/*/ignore \
     closed-periods exchange-rates/* invoices/*/acknowledge-fault plans/* rate-decks/* rate-decks/*/versions \

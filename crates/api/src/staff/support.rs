@@ -21,7 +21,7 @@ fn open_fields(kind: Kind) -> (&'static str, &'static str) {
         ),
         Kind::Queue => (
             "display_name strategy agents wrap_up longest_wait ring places music announce answer_within priority \
-             caller_name_prefix alert_info exit_key message pause_after_misses",
+             caller_name_prefix alert_info exit_key message pause_after_misses outcomes survey thresholds",
             "overflow full unstaffed exit",
         ),
         Kind::NightMode => ("active until", ""),

@@ -381,6 +381,9 @@ impl EventView {
                     self.cause = Some(why.clone());
                 }
             }
+            EventKind::QueueLogin(login) => {
+                (self.extension, self.queue) = (Some(login.agent.clone()), Some(login.queue.clone()))
+            }
             EventKind::Agent(extension, absence) => {
                 self.extension = Some(extension.clone());
                 if let Some(Absence::Paused(why)) = absence {

@@ -4,6 +4,7 @@
 
 pub mod bill;
 pub mod cdrs;
+pub mod queue_log;
 pub mod shop;
 pub mod suppliers;
 

@@ -22,7 +22,10 @@ impl MemoryLedger {
                     self.entries.entry(entry.tenant).or_default().push(LedgerEntry::clone(entry));
                 }
                 ArchivePayload::Cdr(cdr) => drop(self.cdrs.insert(cdr.id.clone(), Cdr::clone(cdr))),
-                ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Chat(_) => {}
+                ArchivePayload::Event(_)
+                | ArchivePayload::Audit(_)
+                | ArchivePayload::Chat(_)
+                | ArchivePayload::Queue(_) => {}
             }
         }
     }

@@ -135,6 +135,8 @@ pub struct QueueStatus {
     pub decision: Option<QueueDecision>,
     /// The prompt that interrupts the music with each announcement.
     pub message: Option<Prompt>,
+    /// The question that follows the agent's hang-up.
+    pub survey: Option<Prompt>,
     pub is_unstaffed: bool,
     pub exits: QueueExits,
 }
@@ -149,6 +151,7 @@ impl Default for QueueStatus {
             offers_callback: false,
             decision: None,
             message: None,
+            survey: None,
             is_unstaffed: false,
             exits: QueueExits::default(),
         }
@@ -202,6 +205,9 @@ pub struct StepState {
     /// The destination for which the caller has left the queue.
     #[n(112, since = 6)]
     left_for: Option<String>,
+    /// The queue's exit key, if the caller has pressed it while an agent rings. It counts unless the agent answers.
+    #[n(113, since = 6)]
+    pressed: Option<String>,
 }
 
 impl StepState {
@@ -317,6 +323,9 @@ impl Kind for QueueStep {
                 vec![Action::End(CALLED_BACK.to_owned())]
             }
             _ if state.wants_callback => Vec::new(),
+            Event::Started | Event::Unanswered(_) if state.pressed.is_some() => {
+                state.pressed.take().map(|key| state.leave(key, then)).unwrap_or_default()
+            }
             Event::Started => {
                 (state.queue, state.is_ringing, state.playback) =
                     (self.queue.clone(), false, Playback::Nothing);
@@ -339,7 +348,11 @@ impl Kind for QueueStep {
                 state.wants_callback = true;
                 vec![Action::Play(vec![Prompt::built_in("call-back-noted")]), Action::Checkpoint]
             }
-            // Exit keys are ignored while an agent is ringing.
+            Event::Digit(key) if state.is_ringing && state.leads_on(&key.to_string(), &Then::new()) => {
+                state.pressed = Some(key.to_string());
+                vec![Action::Checkpoint]
+            }
+            // A call flow's own keys are ignored while an agent is ringing.
             Event::Digit(key) if !state.is_ringing && state.leads_on(&key.to_string(), then) => {
                 state.leave(key.to_string(), then)
             }

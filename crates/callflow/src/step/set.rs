@@ -89,6 +89,14 @@ pub enum Setting {
     /// Toggles this night mode, if it allows the extension. Example: `"main"`.
     #[n(140, since = 5)]
     NightMode(#[n(1)] String),
+    /// Logs the agent out of or into this queue.
+    #[n(141, since = 6)]
+    #[serde(skip)]
+    Queue(#[n(1)] String),
+    /// Stores the caller's key in a queue's survey.
+    #[n(142, since = 6)]
+    #[serde(skip)]
+    Score(#[n(1)] u8),
 }
 
 /// The condition for call forwarding:

@@ -28,7 +28,8 @@ impl Privacy {
         let is_due = |data: &RetainedData| match data {
             RetainedData::FeedFiles => true,
             _ => {
-                crate::runs_leader_jobs(&self.cluster) && (data.stream().is_none() || self.has_reported(view))
+                crate::runs_leader_jobs(&self.cluster)
+                    && (data.streams().is_empty() || self.has_reported(view))
             }
         };
         let rules = RetainedData::ALL.into_iter().filter_map(|data| Some((data, view.retention_ms(data)?)));
@@ -38,15 +39,19 @@ impl Privacy {
     }
 
     pub(super) async fn expire(&self, data: RetainedData, keep_ms: u64) -> Result<(), RemoteError> {
-        match (data.stream(), data) {
-            (Some(stream), _) => while self.expire_records(stream).await? {},
-            (None, RetainedData::FeedFiles) => {
+        match (data.streams(), data) {
+            ([], RetainedData::FeedFiles) => {
                 let (folder, view) = (self.data.clone(), self.cluster.view());
                 if let Some(until) = cutoff(&view, data) {
                     blocking(move || cleanup::delete_before(&folder, until)).await?;
                 }
             }
-            (None, _) => while self.expire_messages(data).await? {},
+            ([], _) => while self.expire_messages(data).await? {},
+            (streams, _) => {
+                for stream in streams {
+                    while self.expire_records(*stream).await? {}
+                }
+            }
         }
         self.postpone(Task::Expire(data, keep_ms), Duration::from_millis(keep_ms / STEPS).min(STEP_MAX));
         Ok(())

@@ -21,6 +21,7 @@ impl State {
             let (stream, payload) = match effect {
                 Publication::Cdr(cdr) => (Stream::Cdrs, ArchivePayload::Cdr(cdr)),
                 Publication::LedgerEntry(entry) => (Stream::Ledger, ArchivePayload::Entry(entry)),
+                Publication::Queue(record) => (Stream::Queues, ArchivePayload::Queue(record)),
                 Publication::Chat(record) => (Stream::Chat, ArchivePayload::Chat(record)),
                 Publication::Change(mut next) => {
                     next.action = first;

@@ -76,6 +76,15 @@ impl Calls {
         Conversation { calls, is_whole }
     }
 
+    /// Whether a call of the same interaction has a link that leads nowhere, or that `former` has taken off its bridge.
+    pub(crate) fn has_lost_link(&self, call: &Call, former: &Call) -> bool {
+        call.interaction == former.interaction && {
+            let Conversation { calls, is_whole } = self.conversation(call);
+            let has = |all: &[&Call], one: &Call| all.iter().any(|other| other.id == one.id);
+            !is_whole || (has(&calls, former) && !has(&self.conversation(former).calls, call))
+        }
+    }
+
     /// Whether a forward of this extension has led to a party of a linked call.
     pub(crate) fn is_forwarded_behind_link(&self, call: &Call, extension: &str) -> bool {
         let others = self.conversation(call).calls.into_iter().filter(|other| other.id != call.id);

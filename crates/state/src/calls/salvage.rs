@@ -83,7 +83,8 @@ mod tests {
             ArchivePayload::Cdr(_)
             | ArchivePayload::Event(_)
             | ArchivePayload::Entry(_)
-            | ArchivePayload::Chat(_) => false,
+            | ArchivePayload::Chat(_)
+            | ArchivePayload::Queue(_) => false,
         });
         assert!(audited, "{applied:?}");
     }

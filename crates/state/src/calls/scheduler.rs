@@ -466,6 +466,8 @@ mod tests {
                 unanswered_offers: 0,
                 stage: QueueStage::Waiting,
                 first_since: None,
+                draft: None,
+                survey: None,
             };
             let (skill, interaction, party) = (String::new(), InteractionId(1), Party::default());
             let callback = Some(Box::new(Callback { queued, skill, level: 0, interaction, party }));

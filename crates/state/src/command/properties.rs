@@ -61,6 +61,7 @@ impl Command {
             | Command::SetAgentStatus { .. }
             | Command::OfferCalls { .. }
             | Command::RingGroup(..)
+            | Command::Queue(..)
             | Command::Moderate { .. }
             | Command::SetRecording { .. }
             | Command::Privacy(_)
@@ -119,6 +120,7 @@ impl Command {
             | Command::SetAgentStatus { .. }
             | Command::OfferCalls { .. }
             | Command::RingGroup(..)
+            | Command::Queue(..)
             | Command::Moderate { .. }
             | Command::Privacy(_)
             | Command::Trash(_)
@@ -142,6 +144,7 @@ impl Command {
             | Command::SetAgentStatus { .. }
             | Command::OfferCalls { .. }
             | Command::RingGroup(..)
+            | Command::Queue(..)
             | Command::Moderate { .. }
             | Command::Drain { .. }
             | Command::Emergency(_) => true,

@@ -14,6 +14,7 @@ use crate::messaging::chat::{ChatMessage, ChatRecord, ConversationKey};
 use crate::numbers::class::country;
 use crate::phones::EndpointRole;
 use crate::queues::Absence;
+use crate::queues::log::{QueueEntry, QueueRecord};
 use crate::registrations::{BindingKey, NewBinding};
 
 impl Cdr {
@@ -45,7 +46,28 @@ impl Person {
             }
             ArchivePayload::Audit(audit) => blanker.audit(audit),
             ArchivePayload::Chat(chat) => blanker.chat(chat),
+            ArchivePayload::Queue(record) => return self.blank_queue_record(record),
             ArchivePayload::Cdr(_) | ArchivePayload::Entry(_) => {}
+        }
+        blanker.has_changed
+    }
+
+    /// A note goes with its author, and with the caller whom it is about.
+    pub fn blank_queue_record(&self, record: &mut QueueRecord) -> bool {
+        if record.tenant != self.tenant {
+            return false;
+        }
+        let mut blanker = Blanker { person: self, has_changed: false };
+        let is_agent = blanker.number(&mut record.agent);
+        match &mut record.entry {
+            QueueEntry::Call(call) => {
+                blanker.number(&mut call.dialled);
+                if blanker.number(&mut call.caller) || is_agent {
+                    call.note.clear();
+                }
+            }
+            QueueEntry::Presence { pause: Some(reason), .. } if is_agent => reason.clear(),
+            QueueEntry::Presence { .. } | QueueEntry::Missed(_) => {}
         }
         blanker.has_changed
     }
@@ -250,12 +272,13 @@ fn numbers_in(kind: &mut EventKind) -> Vec<&mut String> {
         | EventKind::VoicemailReceived { extension: number, .. } => vec![number],
         EventKind::Emergency(event) => vec![&mut event.extension],
         EventKind::Queue(event) => match &mut event.kind {
-            QueueEventKind::Offered { to: agents, .. } | QueueEventKind::Missed(agents) => {
-                agents.iter_mut().collect()
-            }
+            QueueEventKind::Offered { to: agents, .. }
+            | QueueEventKind::Missed(agents)
+            | QueueEventKind::Transferred(agents) => agents.iter_mut().collect(),
             QueueEventKind::Answered { by, .. } | QueueEventKind::Served { by, .. } => vec![by],
             _ => Vec::new(),
         },
+        EventKind::QueueLogin(login) => vec![&mut login.agent],
         EventKind::Monitor(event) => vec![&mut event.agent],
         EventKind::Control(event) => match &mut event.kind {
             ControlEventKind::Move(moved) => vec![&mut event.party, &mut moved.to],

@@ -63,6 +63,7 @@ impl ArchiveRecord {
             ArchivePayload::Cdr(cdr) => Some(cdr.end),
             ArchivePayload::Event(event) => Some(event.at),
             ArchivePayload::Audit(audit) => Some(audit.at),
+            ArchivePayload::Queue(record) => Some(record.at),
             ArchivePayload::Entry(_) | ArchivePayload::Chat(_) => None,
         }
     }
@@ -125,7 +126,7 @@ impl State {
 }
 
 fn stream_retention_ms(common: &Common, stream: Stream) -> Option<u64> {
-    common.retention_ms(RetainedData::ALL.into_iter().find(|data| data.stream() == Some(stream))?)
+    common.retention_ms(RetainedData::ALL.into_iter().find(|data| data.streams().contains(&stream))?)
 }
 
 /// The lowest position of the feeds that the leader delivers.

@@ -54,13 +54,13 @@ impl RetainedData {
         }
     }
 
-    /// The archive stream that holds the data, if one does.
-    pub fn stream(self) -> Option<Stream> {
+    /// The archive streams that hold the data.
+    pub fn streams(self) -> &'static [Stream] {
         match self {
-            Self::Cdrs => Some(Stream::Cdrs),
-            Self::Events => Some(Stream::Events),
-            Self::Audit => Some(Stream::Audit),
-            Self::Voicemail | Self::Faxes | Self::FeedFiles => None,
+            Self::Cdrs => &[Stream::Cdrs, Stream::Queues],
+            Self::Events => &[Stream::Events],
+            Self::Audit => &[Stream::Audit],
+            Self::Voicemail | Self::Faxes | Self::FeedFiles => &[],
         }
     }
 }

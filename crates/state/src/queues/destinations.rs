@@ -5,7 +5,6 @@ use tandem_callflow::{QueueExits, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::Absence;
 use crate::config::{Kind, Queue, Reference, RingOverflow, ValidationError, check_e164, check_name};
 use crate::ids::TenantId;
 use crate::tables::State;
@@ -121,8 +120,7 @@ impl Queue {
     /// Whether each agent is logged out or has no phone. A paused agent will be back.
     pub fn is_unstaffed(&self, state: &State, tenant: TenantId) -> bool {
         self.agents.iter().all(|agent| {
-            let status = state.queues.agents.get(&(tenant, agent.extension.clone()));
-            status.is_some_and(|status| status.absence == Some(Absence::LoggedOut))
+            !state.queues.is_logged_in(tenant, &self.name, &agent.extension)
                 || super::distribution::reachable_since(state, tenant, &agent.extension).is_none()
         })
     }

@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 
 use tandem_callflow::{QueueStepState, StepState, reason};
 
+use super::log::{QueueCall, QueueResult};
 use super::misses::is_blocked;
 use super::old_system;
 use crate::apply::ApplyStep;
@@ -23,6 +24,8 @@ use crate::tables::State;
 
 /// How many waiting callers are searched for one that an idle agent can take.
 const SKILL_SEARCH_MAX: usize = 100;
+/// The longest that an offer to all waits for the end of a call that was linked to the caller's.
+const UNLINKING_MS: u64 = 1_000;
 
 impl Call {
     /// The state of the `queue` step, if the call flow is at one.
@@ -80,6 +83,7 @@ impl State {
 
     /// Runs on each tick: times out callers, and offers calls to agents whose wrap-up has ended.
     pub(crate) fn tick_queues(&mut self, step: &mut ApplyStep<'_>) {
+        self.queues.archive_records(&self.common, step);
         let tenants: Vec<TenantId> = self.queues.tenants_with_callers().collect();
         for tenant in tenants {
             for (_, queue) in self.queues.queues_with_callers(tenant) {
@@ -123,7 +127,10 @@ impl State {
         tenant: TenantId,
         queue: &'a Queue,
     ) -> impl Iterator<Item = &'a QueueAgent> {
-        queue.agents.iter().filter(move |agent| self.agent(tenant, &agent.extension).0 == AgentState::Idle)
+        queue
+            .agents
+            .iter()
+            .filter(move |agent| queue.agent_state(self, tenant, &agent.extension).0 == AgentState::Idle)
     }
 
     /// An agent's current state and, as far as it is known, when that state began.
@@ -213,7 +220,20 @@ impl Queues {
         }
         let position = self.next_position(common, priority);
         self.last_position = self.last_position.saturating_add(1);
+        let draft = (!legacy::predates_log(common)).then(|| {
+            let (caller, dialled) = (calls.party_in_flow(call).number.clone(), call.timeline.dialled());
+            let dialled = if dialled.is_empty() { &call.to.number } else { dialled }.to_owned();
+            Box::new(QueueCall {
+                id: position,
+                queue: queue.clone(),
+                caller,
+                dialled,
+                ..QueueCall::default()
+            })
+        });
         let queued = Queued {
+            draft,
+            survey: common.find::<Queue>(call.tenant, &queue).and_then(|queue| queue.survey.clone()),
             queue,
             position,
             since: step.now,
@@ -324,6 +344,8 @@ impl Queues {
         }
         queued.stage = QueueStage::Served(by.clone(), step.now);
         let in_time = is_in_time(common, call.tenant, &queued, step.now);
+        let result = if in_time { QueueResult::InTime } else { QueueResult::Late };
+        queued.draft.iter_mut().for_each(|draft| draft.result = result);
         self.emit_queue_event(step, call, &queued, QueueEventKind::Answered { by, in_time });
         call.queued = Some(queued);
     }
@@ -419,6 +441,7 @@ impl Queues {
     ) {
         let (queue, since) = (queued.queue.clone(), queued.arrival());
         self.count_queue_event((tenant, &queue), since, step.now, &kind);
+        self.log_event((tenant, &call), queued, step.now, &kind);
         let event = QueueEvent { call, queue, since, kind };
         step.event(Some(tenant), EventKind::Queue(Box::new(event)));
     }
@@ -545,7 +568,13 @@ fn awaits_withdrawn_offer(state: &State, queue: &Queue, call: &Call) -> bool {
         leg.direction == LegDirection::Out
             || (!legacy::overlooks_transferors(state) && !call.bridge.is_empty())
     };
+    // The transferor may be in a call whose link has just been hung up.
+    let is_recent = call.queued.as_ref().is_some_and(|one| state.time.since_ms(one.since) < UNLINKING_MS);
+    let others =
+        state.calls.of_tenant(call.tenant).take_while(|_| is_recent && !legacy::overlooks_transferors(state));
+    let unlinked = others.filter(|other| other.id != call.id && state.calls.has_lost_link(other, call));
     legs.filter(|leg| is_awaited(leg) && !call.bridge.contains_key(&leg.id))
+        .chain(unlinked.flat_map(|other| other.bridge.keys()).filter_map(|leg| state.calls.legs().get(leg)))
         .any(|leg| queue.agents.iter().any(|agent| leg.stands_for(&agent.extension)))
 }
 

@@ -27,6 +27,8 @@ crate::before_version! { 5:
 }
 
 crate::before_version! { 6:
+    /// There is no queue log, and no login to a single queue.
+    pub(crate) fn predates_log;
     /// An offer to all does not wait for a transferor who had placed the call.
     pub(super) fn overlooks_transferors;
     /// The `queue` step has no outcome `unstaffed`.

@@ -1,8 +1,10 @@
 //! The replicated state of queued callers and of agents, and the counters of queue statistics.
 
 use serde::Serialize;
+use tandem_callflow::Prompt;
 use tandem_encoding::Record;
 
+use super::log::QueueCall;
 use crate::ids::ClusterTime;
 
 /// A call's membership in a queue. It stays with the call until the agent who answered has left the call.
@@ -24,11 +26,17 @@ pub struct Queued {
     /// After a callback: when the caller first joined.
     #[n(6, since = 6)]
     pub first_since: Option<ClusterTime>,
+    /// The stay's record in the queue log, as far as it is known.
+    #[n(7, since = 6)]
+    pub draft: Option<Box<QueueCall>>,
+    /// The question that follows the agent's hang-up.
+    #[n(8, since = 6)]
+    pub survey: Option<Prompt>,
 }
 
 impl Queued {
     /// The time from which statistics and events count the wait.
-    pub(crate) fn arrival(&self) -> ClusterTime {
+    pub fn arrival(&self) -> ClusterTime {
         self.first_since.unwrap_or(self.since)
     }
 }
@@ -75,6 +83,12 @@ pub struct Agent {
     /// counted.
     #[n(7)]
     pub counted_until: ClusterTime,
+    /// The start of the time that is not in the queue log yet. `None` while it is not logged.
+    #[n(8, since = 6)]
+    pub logged_until: Option<ClusterTime>,
+    /// The queues that the agent has left singly.
+    #[n(9, since = 6)]
+    pub logged_out_of: Vec<String>,
 }
 
 impl Agent {

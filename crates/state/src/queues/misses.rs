@@ -48,6 +48,9 @@ impl Queues {
         absence: &Option<Absence>,
     ) {
         self.count_available_time(common, tenant, number);
+        if self.agents.get(&(tenant, number.to_owned())).is_some_and(|agent| agent.absence != *absence) {
+            self.end_span(tenant, number, step.now);
+        }
         let agent = self.agents.entry((tenant, number.to_owned())).or_default();
         agent.missed = 0;
         if agent.absence != *absence {

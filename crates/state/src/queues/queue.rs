@@ -8,8 +8,10 @@ use tandem_callflow::{Prompt, QueueStep, Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use super::AgentState;
 use super::destinations::QueueDestination;
 use super::misses::MISSES_MAX;
+use super::workplace::QueueThresholds;
 use crate::calls::Party;
 use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name};
 use crate::emergency::location::complete_name;
@@ -138,6 +140,27 @@ pub struct Queue {
     #[n(176, since = 6)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pause_after_misses: Option<u32>,
+    /// Outcome codes. Up to 50 results of a call, from which its agent chooses. If omitted, an existing queue keeps its
+    /// codes. Example: `["solved","sale","escalated"]`.
+    #[n(177, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub outcomes: Option<Vec<String>>,
+    /// Survey. The prompt that asks the caller for a key from 1 to 5 once the agent has hung up. If omitted, an
+    /// existing queue keeps its survey; an empty string removes it. Example: `"enter-number"`.
+    #[n(178, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub survey: Option<Prompt>,
+    /// Screen pop. The URL that the console offers to the agent, with the placeholders `{caller}`, `{dialled}`,
+    /// `{queue}`, `{agent}` and `{call}`. If omitted, an existing queue keeps its URL; an empty string removes it.
+    /// Example: `"https://crm.example.com/search?phone={caller}"`.
+    #[n(179, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub screen_pop: Option<String>,
+    /// Thresholds. The values at which the wallboard marks the queue. Example: `{"waiting":5}`.
+    #[n(180, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub thresholds: Option<QueueThresholds>,
 }
 
 /// How a queue selects among its available agents.
@@ -234,6 +257,15 @@ impl Queue {
         self.display_name.as_deref().unwrap_or(&self.name)
     }
 
+    /// An agent's state as this queue sees it, and when that state began, if that is known.
+    pub fn agent_state(&self, state: &State, tenant: TenantId, extension: &str) -> (AgentState, ClusterTime) {
+        let status = state.queues.agents.get(&(tenant, extension.to_owned()));
+        match status.is_some_and(|status| status.logged_out_of.contains(&self.name)) {
+            true => (AgentState::Away, ClusterTime::default()),
+            false => state.agent(tenant, extension),
+        }
+    }
+
     /// Whether this extension is one of the queue's agents.
     pub fn has_agent(&self, extension: &str) -> bool {
         self.agents.iter().any(|agent| agent.extension == extension)
@@ -267,6 +299,10 @@ impl Default for Queue {
             exit: None,
             message: None,
             pause_after_misses: None,
+            outcomes: None,
+            survey: None,
+            screen_pop: None,
+            thresholds: None,
         }
     }
 }
@@ -316,6 +352,7 @@ impl Resource for Queue {
         complete_name(&mut self.alert_info, former.and_then(|former| former.alert_info.as_ref()));
         self.priority = self.priority.or_else(|| former?.priority).filter(|priority| *priority > 0);
         self.complete_destinations(former.unwrap_or(&Queue::default()));
+        self.complete_workplace(former.unwrap_or(&Queue::default()));
         complete_name(&mut self.exit_key, former.and_then(|former| former.exit_key.as_ref()));
         self.message =
             self.message.take().or_else(|| former?.message.clone()).filter(|one| !one.name().is_empty());
@@ -352,6 +389,7 @@ impl Resource for Queue {
             return Err(ValidationError::new("priority", why));
         }
         self.check_destinations()?;
+        self.check_workplace()?;
         if self.pause_after_misses > Some(MISSES_MAX) {
             return Err(ValidationError::new(
                 "pause_after_misses",
@@ -394,10 +432,12 @@ impl Resource for Queue {
         let others: BTreeSet<&String> = others.filter(|number| !self.has_agent(number)).collect();
         let numbers = self.agents.iter().map(|agent| &agent.extension).chain(others);
         let message = self.message.as_ref().filter(|message| **message != self.music);
-        let prompts = [&self.music].into_iter().chain(message).filter_map(|prompt| match prompt {
-            Prompt::Uploaded(name) => Some((Kind::Object, name)),
-            Prompt::Shipped(_) => None,
-        });
+        let survey = self.survey.as_ref().filter(|survey| **survey != self.music && Some(*survey) != message);
+        let prompts =
+            [&self.music].into_iter().chain(message).chain(survey).filter_map(|prompt| match prompt {
+                Prompt::Uploaded(name) => Some((Kind::Object, name)),
+                Prompt::Shipped(_) => None,
+            });
         let all = numbers.map(|number| (Kind::Extension, number)).chain(prompts);
         all.map(|(kind, key)| Reference { kind, key: key.clone() }).collect()
     }
@@ -428,7 +468,7 @@ fn callbacks(state: &State, tenant: TenantId, queue: &str) -> Value {
 fn agents(state: &State, tenant: TenantId, queue: &str) -> Value {
     let Some(queue) = state.find::<Queue>(tenant, queue) else { return Value::Null };
     let agents = queue.agents.iter().map(|agent| {
-        let (now, since) = state.agent(tenant, &agent.extension);
+        let (now, since) = queue.agent_state(state, tenant, &agent.extension);
         let since = (since != ClusterTime::default()).then(|| since.rfc3339());
         let mut shown = json!({"extension": agent.extension, "state": now, "since": since});
         if let (true, Some(fields)) = (agent.tier != 0, shown.as_object_mut()) {

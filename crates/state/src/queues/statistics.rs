@@ -192,6 +192,9 @@ impl Queues {
     pub(super) fn count_available_time(&mut self, common: &Common, tenant: TenantId, number: &str) {
         let agent = self.agents.entry((tenant, number.to_owned())).or_default();
         let is_available = agent.is_counted_as_available();
+        if !legacy::predates_log(common) {
+            agent.logged_until.get_or_insert(common.time);
+        }
         let mut from = std::mem::replace(&mut agent.counted_until, common.time);
         if !legacy::counts_time_without_bounds(common) {
             from = from.max(oldest_hour(common.time));
@@ -216,7 +219,16 @@ impl Queues {
         }
         for number in counted.difference(&members) {
             self.count_available_time(common, tenant, number);
-            self.agents.entry((tenant, number.clone())).or_default().counted_until = ClusterTime(0);
+            self.end_span(tenant, number, common.time);
+            let agent = self.agents.entry((tenant, number.clone())).or_default();
+            (agent.counted_until, agent.logged_until) = (ClusterTime(0), None);
+        }
+        // An agent who returns to a queue is logged in to it.
+        for number in counted {
+            let is_member = |name: &String| {
+                common.find::<Queue>(tenant, name).is_some_and(|queue| queue.has_agent(&number))
+            };
+            self.agents.entry((tenant, number.clone())).or_default().logged_out_of.retain(is_member);
         }
     }
 

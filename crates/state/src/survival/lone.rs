@@ -209,7 +209,8 @@ impl LoneState {
                 Publication::Audit(_)
                 | Publication::Change(_)
                 | Publication::LedgerEntry(_)
-                | Publication::Chat(_) => {}
+                | Publication::Chat(_)
+                | Publication::Queue(_) => {}
             }
         }
         self.state = state;

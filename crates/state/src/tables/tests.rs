@@ -48,7 +48,8 @@ const OUTLIVING: [(&[u64], &str); 4] = [
 ];
 
 /// The tables whose rows go with a tenant, and that are not in `KEPT_TABLES`.
-const NOT_RESTORED: [(&[u64], &str); 5] = [
+const NOT_RESTORED: [(&[u64], &str); 6] = [
+    (&[69], "credentials"),
     (&[3, 10, 46, 94], "phones register again"),
     (&[19, 36, 84, 91], "the restore of a resource makes or brings its row"),
     (&[30, 32, 39, 43, 44, 72, 95, 96], "pending work would be late, and its errors are outdated"),
@@ -230,6 +231,13 @@ fn fill_integrations(state: &mut State) {
     let name = || "a".to_owned();
     let cursor = Cursor::Events(Default::default());
     state.cursors.edit().ranges.insert((Counterpart::of::<Webhook>(ID, "a"), 0), cursor);
+    state.queues.edit().displays.insert((ID, name()), Default::default());
+    state.queues.edit().report_mails.insert((ID, name()), Default::default());
+    let entry = crate::queues::log::QueueEntry::Missed(name());
+    state.queues.edit().open.insert(
+        (ID, ZERO, 0),
+        crate::queues::log::QueueRecord { tenant: ID, at: ZERO, agent: name(), entry },
+    );
     state.webhooks.edit().logs.insert((ID, name()), Default::default());
     state.certificates.edit().by_name.insert((ID, name()), Default::default());
     state.crms.edit().announced.insert((ID, name(), CallId(1)), CallStage::Started);

@@ -285,6 +285,10 @@ fn add_records(state: &State, import: &mut Import, records: &[Vec<u8>]) -> Resul
                 cdr.payers().for_each(|(payer, cost)| add_cost(members, payer, cost.unwrap_or_default()));
                 added.push(Publication::Cdr(cdr));
             }
+            ArchivePayload::Queue(record) => {
+                members.iter().find(|one| one.id == record.tenant).ok_or_else(foreign)?;
+                added.push(Publication::Queue(record));
+            }
             ArchivePayload::Chat(chat) => {
                 let sms = match &*chat {
                     ChatRecord::Message(message) => message.sms.as_ref(),

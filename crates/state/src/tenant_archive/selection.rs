@@ -25,9 +25,10 @@ const TRANSCRIPTS: u64 = 36;
 const WRITTEN_OFF: u64 = 48;
 const ADDED_AT: u64 = 81;
 
-/// The tables that travel besides those that the trash keeps: meters, payments, transcripts, last callers and
-/// emergency addresses, whose `Owner` leads to the rows, and three tables whose keys are DIDs and invoice numbers.
-const MORE_TABLES: [u64; 9] = [19, PAYMENTS, TRANSCRIPTS, 59, 100, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
+/// The tables that travel besides those that the trash keeps: meters, payments, transcripts, last callers, display
+/// links and emergency addresses, whose `Owner` leads to the rows, and three tables whose keys are DIDs and
+/// invoice numbers.
+const MORE_TABLES: [u64; 10] = [19, PAYMENTS, TRANSCRIPTS, 59, 100, 69, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
 
 pub(super) fn tables() -> impl Iterator<Item = u64> {
     KEPT_TABLES.into_iter().chain(MORE_TABLES)
@@ -206,6 +207,7 @@ impl Selection {
     pub fn pick(&mut self, state: &State, mut record: ArchiveRecord) -> Option<Vec<u8>> {
         let is_own = match &record.payload {
             ArchivePayload::Cdr(cdr) => self.tenants.contains(&cdr.tenant),
+            ArchivePayload::Queue(record) => self.tenants.contains(&record.tenant),
             ArchivePayload::Entry(entry) => self.tenants.contains(&entry.tenant),
             ArchivePayload::Chat(chat) => match &**chat {
                 ChatRecord::Message(message) => {

@@ -71,6 +71,7 @@ impl Translation {
                 ChatRecord::Message(message) => message.id.thread ^= self.thread_mask,
                 ChatRecord::Update(update) => update.id.thread ^= self.thread_mask,
             },
+            ArchivePayload::Queue(_) => {}
             ArchivePayload::Entry(_) => return self.decode(bytes),
             ArchivePayload::Event(_) | ArchivePayload::Audit(_) => {
                 return Err(DecodeError::Malformed("a record is of a stream that stays in its cluster"));

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::{Common, NightMode, Number, is_number};
+use crate::config::{Common, NightMode, Number, NumberTarget, is_number};
 use crate::ids::TenantId;
 
 pub(crate) use collisions::{check, check_against_state, warnings};
@@ -118,6 +118,10 @@ impl<'a> CodeTable<'a> {
         if !has_star && (is_default || dialled.len() > DIGIT_CODE_MAX) {
             return None;
         }
+        let queue = self.code(Feature::QueueToggle).and_then(|code| dialled.strip_prefix(code));
+        if let Some(number) = queue.filter(|number| has_star && self.queue_at(number).is_some()) {
+            return Some((Feature::QueueToggle, number));
+        }
         let matching = self.config.active().filter_map(|(row, code)| {
             Some((row.feature, dialled.strip_prefix(code).filter(|rest| row.takes.fits(code, rest))?))
         });
@@ -131,6 +135,14 @@ impl<'a> CodeTable<'a> {
         let is_padded =
             matches!(feature, Feature::Park | Feature::Unpark) && rest.len() == 2 && self.pads_slots();
         Some((feature, rest.strip_prefix('0').filter(|_| is_padded).unwrap_or(rest)))
+    }
+
+    /// The queue that has this internal number, which can follow the code that toggles an agent's login.
+    pub fn queue_at(self, number: &str) -> Option<String> {
+        let NumberTarget::Queue(name) = &self.common.find::<Number>(self.tenant, number)?.to else {
+            return None;
+        };
+        (!crate::queues::legacy::predates_log(self.common)).then(|| name.clone())
     }
 
     /// Whether the keys change a setting of whoever dials them, or with that extension's rights.

@@ -9,6 +9,8 @@ pub const EVENT_NAMES: &[&str] = &[
     "address.moved",
     "agent.back",
     "agent.left",
+    "agent.logged_in",
+    "agent.logged_out",
     "agent.paused",
     "alert.cleared",
     "alert.raised",

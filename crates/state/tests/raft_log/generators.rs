@@ -499,6 +499,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::Import(_)
         | Command::Move(_)
         | Command::Survival(_)
+        | Command::Queue(..)
         | Command::Unbind { .. }
         | Command::Checkpoint { .. }
         | Command::EndCall { .. }

@@ -137,9 +137,45 @@ fn call_handling() -> Command {
     let boss = Extension { secret, ..serde_json::from_value(reach).unwrap() };
     let queue = json!({"name": "desk", "overflow": {"mailbox": "101"}, "full": {"flow": "busy"},
         "unstaffed": {"extension": "150"}, "exit_key": "0", "exit": {"number": "+442079460000"},
-        "message": "please-hold", "pause_after_misses": 3});
+        "message": "please-hold", "pause_after_misses": 3, "agents": ["101"], "outcomes": ["solved"],
+        "survey": "enter-number", "screen_pop": "https://crm.example/{caller}", "thresholds": {"waiting": 3}});
     let queue: Queue = serde_json::from_value(queue).unwrap();
     Command::Configure { changes: vec![ConfigChange::put("acme", boss), ConfigChange::put("acme", queue)] }
+}
+
+/// The outcome and the score are refused, because no call is open. The logout's record stays in the state.
+fn call_centre() -> impl Iterator<Item = Command> {
+    use tandem_state::queues::log::{QueueCall, QueueEntry, QueueRecord, QueueResult};
+    use tandem_state::queues::{DisplayLink, QueueAction, QueueLogin, ReportPeriod};
+    let (queue, email) = (|| "desk".to_owned(), || "sue@example.com".to_owned());
+    let call = QueueCall {
+        id: 1,
+        queue: queue(),
+        result: QueueResult::InTime,
+        talked_ms: 9,
+        score: Some(4),
+        ..QueueCall::default()
+    };
+    let record =
+        |entry| QueueRecord { tenant: TenantId(1), at: ClusterTime(2_000), agent: "101".into(), entry };
+    let actions = [
+        QueueAction::Archive(vec![
+            record(QueueEntry::Call(Box::new(call))),
+            record(QueueEntry::Missed(queue())),
+        ]),
+        QueueAction::SetOutcome { id: 1, outcome: "solved".into(), note: "Done".into() },
+        QueueAction::Score(tandem_state::CallId(1), 5),
+        QueueAction::Subscribe(email(), Some(ReportPeriod::Month)),
+        QueueAction::Mailed(email(), ClusterTime(1_000)),
+        QueueAction::SetDisplay(
+            "a1".into(),
+            Some(DisplayLink { name: "Hall".into(), hash: [7; 32], queues: vec![queue()] }),
+        ),
+        QueueAction::SetLogin(QueueLogin { agent: "101".into(), queue: queue(), is_logged_in: false }),
+    ];
+    let sue = User { email: email(), role: UserRole::Supervisor, ..User::default() };
+    let user = Command::Configure { changes: vec![ConfigChange::put("acme", sue)] };
+    [user].into_iter().chain(actions.map(|action| action.of(TenantId(1))))
 }
 
 pub(crate) fn entries() -> Vec<Batch> {
@@ -152,6 +188,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         .chain(survival())
         .chain([map.into()])
         .chain(books())
-        .chain([changes(), call_handling()]);
+        .chain([changes(), call_handling()])
+        .chain(call_centre());
     [genesis(), at(2_000, raise())].into_iter().chain(commands.zip(7..).map(one)).collect()
 }

@@ -119,6 +119,14 @@ impl Call {
         if cause != Cause::Cancelled {
             self.legs.terminate_leg(id);
         }
+        let is_settled = !self.transfers.is_active() && !self.mobility.is_active();
+        if let Some((survey, queue)) = self.flow.take_survey(&self.legs, id).filter(|_| is_settled) {
+            self.offers.terminate_pending_requests(&mut self.legs, &mut self.info_relay);
+            self.attempts.return_to_queue(&self.legs, now, queue);
+            self.transfer_to_flow(now, survey, self.legs.caller.domain());
+            self.flow.mark_changed();
+            return self.checkpoint_progress();
+        }
         self.finish(now, cause);
         self.legs.complete_if_done();
     }

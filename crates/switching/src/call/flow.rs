@@ -10,6 +10,7 @@ mod overflows;
 pub(super) mod position;
 pub(super) mod queue;
 mod redirect;
+mod survey;
 pub(super) mod targets;
 mod voicemail;
 pub(super) mod webhook;
@@ -48,6 +49,7 @@ pub(super) struct FlowRunner {
     /// The language in which call flows speak numbers.
     language: tandem_callflow::Language,
     left_queue: Option<Box<agent_drop::LeftQueue>>,
+    survey: Option<Box<survey::Survey>>,
     /// The number of [`Effect::ResolveTargets`] that have no result yet.
     resolving: u8,
     /// The consultation call whose step the caller has taken over.
@@ -91,6 +93,8 @@ struct FlowState {
     has_ring_time: bool,
     /// A queue event that arrived before the caller was answered.
     pending_queue_event: Option<(String, QueueDecision)>,
+    /// The question of the last queue's survey.
+    survey: Option<Prompt>,
     /// The caller's membership of a conference.
     participant: Option<ConferenceMembership>,
     /// Set while a fax is in progress.
@@ -173,6 +177,7 @@ impl FlowState {
             plays_ringback: true,
             has_ring_time: false,
             pending_queue_event: None,
+            survey: None,
             participant: None,
             t38_policy: None,
             has_offered_g711: false,

@@ -212,7 +212,8 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::Queue(_)
         | EventKind::ScheduledCallDue { .. }
         | EventKind::ScheduledCallMissed(_)
-        | EventKind::Agent(..) => Vec::new(),
+        | EventKind::Agent(..)
+        | EventKind::QueueLogin(_) => Vec::new(),
     }
 }
 

@@ -38,6 +38,7 @@ pub(crate) fn queue_status(
         minutes: minutes(state, tenant, settings, position),
         offers_callback: settings.calls_back && can_call_back(ctx, (tenant, call), parties),
         message: settings.message.clone(),
+        survey: settings.survey.clone(),
         is_unstaffed: settings.is_unstaffed(state, tenant),
         exits: settings.exits(state, tenant),
         decision: match own {
@@ -88,7 +89,7 @@ fn can_call_back(
 fn minutes(state: &State, tenant: TenantId, queue: &Queue, position: u32) -> Option<u32> {
     let recent = state.queues.queue_stats_since(&state.common, tenant, &queue.name, HANDLING_TIME_WINDOW_MS);
     let is_available = |agent: &&QueueAgent| {
-        !matches!(state.agent(tenant, &agent.extension).0, AgentState::Paused | AgentState::Away)
+        !matches!(queue.agent_state(state, tenant, &agent.extension).0, AgentState::Paused | AgentState::Away)
     };
     let agents =
         u64::try_from(queue.agents.iter().filter(is_available).count()).ok().filter(|agents| *agents > 0)?;

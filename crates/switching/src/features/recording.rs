@@ -11,6 +11,9 @@ use tandem_state::config::{ConfigChange, StoredAudio};
 use tandem_state::recordings::legacy;
 use tandem_state::{CallEpoch, Command, Principal, State, TenantId};
 
+/// The refusal of `*1` in a tenant without recording.
+pub(crate) const UNAVAILABLE: &str = "unavailable";
+
 /// The chunks of one recording, in order. A call that moves is recorded by each owner in turn.
 pub type Chunks = BTreeMap<(CallEpoch, u32), Chunk>;
 

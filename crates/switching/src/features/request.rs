@@ -3,7 +3,9 @@
 
 use tandem_callflow::{ConferenceCommand, Event, Lookup, MailboxRequest, Setting};
 use tandem_state::calls::{ControlAction, ControlOrder};
+use tandem_state::event::RecordingEventKind;
 use tandem_state::hours::Circumstances;
+use tandem_state::queues::QueueAction;
 use tandem_state::{CallId, Command};
 
 use super::{conference, linked_calls, monitoring, queue, settings, voicemail};
@@ -125,6 +127,9 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
                 action.map(|action| Input::Control(Box::new(ControlOrder { legs: vec![leg], action })));
             Response { input, commit: None }
         }
+        Request::ToggleRecording { .. } if view.recording_quota(tenant).is_none() => answer(
+            Input::RecordingDecision(RecordingEventKind::Refused(super::recording::UNAVAILABLE.to_owned())),
+        ),
         Request::ToggleRecording { extension } => {
             propose(Some(Command::SetRecording { call: id, by: Some(extension), on: None }))
         }
@@ -138,8 +143,10 @@ fn change_setting(
     extension: Option<String>,
 ) -> Response {
     let result = |prompt| Input::FlowEvent(Event::SettingChanged(prompt));
-    let change =
-        extension.as_ref().and_then(|extension| settings::set(ctx, call.tenant(), extension, setting));
+    let change = match setting {
+        Setting::Score(score) => Some(("goodbye", QueueAction::Score(call.id(), *score).of(call.tenant()))),
+        _ => extension.as_ref().and_then(|extension| settings::set(ctx, call.tenant(), extension, setting)),
+    };
     let Some((prompt, mut command)) = change else {
         return answer(result(None));
     };

@@ -3,7 +3,10 @@
 
 use tandem_callflow::{ForwardCondition, Setting};
 use tandem_state::config::conditional::ConditionalChanges;
-use tandem_state::config::{ANONYMOUS, ConfigChange, Extension, Forward, Number, ScheduledCall, VOICEMAIL};
+use tandem_state::config::{
+    ANONYMOUS, ConfigChange, Extension, Forward, Number, Queue, ScheduledCall, VOICEMAIL,
+};
+use tandem_state::queues::{QueueAction, QueueLogin};
 use tandem_state::{Absence, Command, State, TenantId};
 
 use crate::call::FlowPosition;
@@ -68,6 +71,16 @@ pub(crate) fn set(
     match setting {
         Setting::Pause => toggle_agent_absence(state, tenant, number, Absence::Paused(String::new())),
         Setting::LogIn => toggle_agent_absence(state, tenant, number, Absence::LoggedOut),
+        Setting::Queue(queue) => {
+            state.find::<Queue>(tenant, queue).filter(|queue| queue.has_agent(number))?;
+            let is_logged_in = !state.queues.is_logged_in(tenant, queue, number);
+            let login = QueueLogin { agent: number.to_owned(), queue: queue.clone(), is_logged_in };
+            Some((
+                if is_logged_in { "agent-on" } else { "agent-off" },
+                QueueAction::SetLogin(login).of(tenant),
+            ))
+        }
+        Setting::Score(_) => None,
         Setting::DoNotDisturb => {
             let known = state.extension(tenant, number)?;
             let do_not_disturb = !known.do_not_disturb;
@@ -168,7 +181,8 @@ fn is_lit(state: &State, tenant: TenantId, number: &str, setting: Setting) -> Op
         Setting::Anonymous => own.refuses(ANONYMOUS),
         Setting::Refuse(caller) => own.refuses(&caller),
         Setting::CallWaiting => own.one_call,
-        Setting::BlockLastCaller => false,
+        Setting::BlockLastCaller | Setting::Score(_) => false,
+        Setting::Queue(queue) => !state.queues.is_logged_in(tenant, &queue, number),
         Setting::WakeUp(_) => state.find::<ScheduledCall>(tenant, &wake_up_id(number)).is_some(),
         Setting::RingGroups(group) => super::ring_group::is_logged_out(state, tenant, number, &group),
         Setting::NightMode(name) => night_mode::is_lit(state, tenant, &name),

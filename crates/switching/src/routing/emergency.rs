@@ -233,9 +233,12 @@ fn first_members(view: &State, tenant: TenantId, group: &str) -> Vec<String> {
 
 /// The available agents of the lowest tier that has any.
 fn available_agents(view: &State, tenant: TenantId, queue: &str) -> Vec<String> {
-    let agents = view.find::<Queue>(tenant, queue).into_iter().flat_map(|queue| &queue.agents);
-    let idle: Vec<_> =
-        agents.filter(|one| view.agent(tenant, &one.extension).0 == AgentState::Idle).collect();
+    let Some(queue) = view.find::<Queue>(tenant, queue) else { return Vec::new() };
+    let idle: Vec<_> = queue
+        .agents
+        .iter()
+        .filter(|one| queue.agent_state(view, tenant, &one.extension).0 == AgentState::Idle)
+        .collect();
     let tier = idle.iter().map(|one| one.tier).min();
     let first = idle.into_iter().filter(|one| Some(one.tier) == tier);
     first.take(AGENTS_MAX).map(|one| one.extension.clone()).collect()

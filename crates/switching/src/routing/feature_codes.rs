@@ -35,7 +35,7 @@ pub(crate) enum FeatureCode<'a> {
     /// - `*41`: do not disturb (DND).
     /// - `*42`, `*43`, `*44`, `*47`: call forwarding always, on busy, on no answer, when unreachable. The target
     ///   follows the code; the code alone cancels.
-    /// - `*45`, `*46`: pause in queues; log out of or in to queues.
+    /// - `*45`, `*46`: pause in queues; log out of or in to queues, or the one whose internal number follows.
     /// - `*48`: anonymous call rejection. `*49`: call waiting.
     /// - `*60730`: wake-up call at 07:30. `*6` cancels it.
     /// - `*60`: block the last caller, for the whole tenant.
@@ -92,7 +92,7 @@ pub(crate) fn parse<'a>(state: &State, tenant: TenantId, dialled: &'a str) -> Op
         Feature::CallWaitingOn => FeatureCode::Switch(Switch::CallWaiting, true),
         Feature::CallWaitingOff => FeatureCode::Switch(Switch::CallWaiting, false),
         Feature::QueuePause => FeatureCode::Set(Setting::Pause),
-        Feature::QueueToggle => FeatureCode::Set(Setting::LogIn),
+        Feature::QueueToggle => FeatureCode::Set(table.queue_at(rest).map_or(Setting::LogIn, Setting::Queue)),
         Feature::QueueLogin => FeatureCode::Switch(Switch::Queues, true),
         Feature::QueueLogout => FeatureCode::Switch(Switch::Queues, false),
         Feature::ForwardAlways | Feature::ForwardAlwaysOff => forward(Always)?,

@@ -129,6 +129,7 @@ impl Cluster {
                 .cdrs_of_call(cdr.call)?
                 .iter()
                 .any(|known| known.id == cdr.id && known.tenant == cdr.tenant),
+            ArchivePayload::Queue(record) => archive.has_queue_record(&record)?,
             ArchivePayload::Chat(chat) => match *chat {
                 ChatRecord::Message(message) => {
                     archive.chat_message(message.id)?.is_some_and(|known| known.tenant == message.tenant)

@@ -1,6 +1,7 @@
 //! The keys and the location of a record.
 
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
+use tandem_state::config::Kind;
 use tandem_state::messaging::chat::{ChatRecord, MessageId};
 use tandem_state::{CallId, ClusterTime, EventId, TenantId};
 
@@ -27,7 +28,9 @@ pub(crate) enum IndexKey {
     Event(EventId),
     /// An event with a phone's quality report.
     PhoneReport(EventId, TenantId, tandem_state::phones::DialogKey),
-    Audit,
+    /// An event that ends a registration, with the digest of its extension.
+    Unbinding(EventId, TenantId, u64),
+    None,
     /// An audit record with a change of the configuration: its owner, and the digest of its resource.
     Change(TenantId, u64),
     /// A ledger entry, with its number within the account.
@@ -53,11 +56,19 @@ impl From<&ArchiveRecord> for IndexKey {
                 (tandem_state::EventKind::QualityReported(report), Some(tenant)) => {
                     IndexKey::PhoneReport(event.id, tenant, report.dialog())
                 }
+                (tandem_state::EventKind::RegistrationRemoved(binding, _), Some(tenant)) => {
+                    IndexKey::Unbinding(
+                        event.id,
+                        tenant,
+                        super::keys::resource(Kind::Extension, &binding.spec.number),
+                    )
+                }
                 _ => IndexKey::Event(event.id),
             },
-            ArchivePayload::Audit(audit) => audit.change.as_ref().map_or(IndexKey::Audit, |one| {
+            ArchivePayload::Audit(audit) => audit.change.as_ref().map_or(IndexKey::None, |one| {
                 IndexKey::Change(one.owner, super::keys::resource(one.kind, &one.key))
             }),
+            ArchivePayload::Queue(_) => IndexKey::None,
             ArchivePayload::Entry(entry) => IndexKey::Entry { tenant: entry.tenant, number: entry.number },
             ArchivePayload::Chat(chat) => match &**chat {
                 ChatRecord::Message(message) => IndexKey::ChatMessage {

@@ -3,8 +3,8 @@
 //! Keys: `L stream seq` -> locations; `T tenant start seq`, `A start seq` -> CDRs by time; `C call attempt seq`; `G
 //! tenant entry` -> seq (the ledger); `E position index` -> events; `M thread number`, `U thread number` -> seq (a chat
 //! message, its latest update); `S tenant seq` (SMS); `V tenant dialog seq` (a phone's report); `H seq`, `I tenant
-//! seq`, `J tenant resource seq` (changes of the configuration). Numbers are big endian,
-//! so that keys sort numerically. The catalogue adds rows of its own.
+//! seq`, `J tenant resource seq` (changes of the configuration); `O tenant extension seq` (an ended registration).
+//! Numbers are big endian, so that keys sort numerically. The catalogue adds rows of its own.
 //!
 //! `L`, `T`, `A` and `E` rows hold [`runs`]. An `L` key names the first record of its run, and the others the last.
 
@@ -47,7 +47,11 @@ pub(crate) fn key_rows<'a>(records: impl Iterator<Item = &'a IndexEntry>) -> Row
                 events.push((id, record.seq));
                 rows.push((phone_report(tenant, dialog, record.seq), Vec::new()));
             }
-            IndexKey::Audit => {}
+            IndexKey::Unbinding(id, tenant, extension) => {
+                events.push((id, record.seq));
+                rows.push((unbinding(tenant, extension, record.seq), Vec::new()));
+            }
+            IndexKey::None => {}
             IndexKey::Change(owner, resource) => {
                 let scopes = [(None, None), (Some(owner), None), (Some(owner), Some(resource))];
                 rows.extend(
@@ -124,6 +128,10 @@ pub(crate) fn change(owner: Option<TenantId>, resource: Option<u64>, seq: u64) -
 
 pub(crate) fn phone_report(tenant: TenantId, dialog: DialogKey, seq: u64) -> Vec<u8> {
     [&b"V"[..], &tenant.0.to_be_bytes(), &dialog.0.to_be_bytes(), &seq.to_be_bytes()].concat()
+}
+
+pub(crate) fn unbinding(tenant: TenantId, extension: u64, seq: u64) -> Vec<u8> {
+    [&b"O"[..], &tenant.0.to_be_bytes(), &extension.to_be_bytes(), &seq.to_be_bytes()].concat()
 }
 
 pub(crate) fn event(id: EventId) -> Vec<u8> {

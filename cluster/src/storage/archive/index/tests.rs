@@ -46,7 +46,7 @@ fn entries(numbers: Range<u64>, place: impl Fn(u64) -> Location) -> Vec<IndexEnt
 }
 
 fn whole(open: &Arc<SledIndex>, first: u64) -> Index {
-    Index::new(Arc::clone(open), Arc::default(), [first; 5])
+    Index::new(Arc::clone(open), Arc::default(), [first; 6])
 }
 
 fn filled(directory: &Path) -> Arc<SledIndex> {

@@ -194,7 +194,11 @@ impl Content<'_> {
         if is_later || self.next == self.plan.records.end {
             return false;
         }
-        let at = if let ArchivePayload::Cdr(cdr) = &record.payload { cdr.start } else { filed_at(record) };
+        let at = match &record.payload {
+            ArchivePayload::Cdr(cdr) => cdr.start,
+            ArchivePayload::Queue(one) => one.counted_at(),
+            _ => filed_at(record),
+        };
         let times = self.times.take().unwrap_or(at..at);
         self.times = Some(times.start.min(at)..times.end.max(at.plus_ms(1)));
         (self.next, self.position) = (self.next + 1, self.position.max(record.position));

@@ -6,6 +6,7 @@ use tandem_state::archive::{ArchivePayload, AuditRecord};
 use tandem_state::billing::LedgerSource as _;
 use tandem_state::billing::money::Money;
 use tandem_state::messaging::chat::*;
+use tandem_state::queues::log::{QueueEntry, QueueRecord};
 use tandem_state::*;
 
 use super::{Period, *};
@@ -38,6 +39,8 @@ fn add_step(node: &mut Replica, n: u64) {
     let author = Principal::Node(NodeId(1));
     let audit = AuditRecord { at, principal: author.clone(), action: n.to_string(), change: None };
     node.add(ArchivePayload::Audit(audit), Stream::Audit);
+    let missed = QueueRecord { tenant, at, agent: "101".into(), entry: QueueEntry::Missed("desk".into()) };
+    node.add(ArchivePayload::Queue(Box::new(missed)), Stream::Queues);
 
     let (cdr, reason) = Default::default();
     let entry = NewEntry { kind: EntryKind::Charge, amount: Money(-1), cdr, reason };

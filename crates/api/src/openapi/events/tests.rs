@@ -48,6 +48,16 @@ fn relatives(kind: &EventKind) -> Vec<EventKind> {
             EventKind::LimitHit("calls".into()),
             EventKind::ScheduledCallMissed("wake-up".into()),
             EventKind::Agent("101".into(), None),
+            EventKind::QueueLogin(Box::new(tandem_state::queues::QueueLogin {
+                agent: "101".into(),
+                queue: "support".into(),
+                is_logged_in: true,
+            })),
+            EventKind::QueueLogin(Box::new(tandem_state::queues::QueueLogin {
+                agent: "101".into(),
+                queue: "support".into(),
+                is_logged_in: false,
+            })),
             EventKind::Agent("101".into(), Some(Absence::LoggedOut)),
             EventKind::Agent("101".into(), Some(Absence::Paused(String::new()))),
         ],

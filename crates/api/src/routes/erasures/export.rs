@@ -13,6 +13,7 @@ use tandem_state::bundles::{BundleRow, BundledItem, FileRef};
 use tandem_state::config::Extension;
 use tandem_state::messaging::chat::{ChatMessage, ChatRecord};
 use tandem_state::privacy::{Holdings, Person};
+use tandem_state::queues::log::{QueueEntry, QueueRecord};
 use tandem_state::{ClusterTime, State};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
@@ -93,9 +94,18 @@ impl Export<'_> {
         let mut held = view.holdings(&self.person);
         let deleted = view.trash.add_holdings(&self.person, &mut held);
         let audio = self.audio(&held)?;
-        let summary = summary(view, &self.person, (&held, &audio), &deleted);
+        let mut summary = summary(view, &self.person, (&held, &audio), &deleted);
+        let open = view.queues.open_records(self.person.tenant).map(|(_, record)| record);
+        let open = open.filter(|record| self.person.blank_queue_record(&mut QueueRecord::clone(record)));
+        let open = Value::from_iter(open.map(|record| queue_item(view, record)));
+        summary.as_object_mut().map(|fields| fields.insert("recent_queue_calls".to_owned(), open));
         self.add("person.json", format!("{summary:#}\n").as_bytes())?;
-        let streams = [("cdrs", Stream::Cdrs), ("events", Stream::Events), ("chat", Stream::Chat)];
+        let streams = [
+            ("cdrs", Stream::Cdrs),
+            ("events", Stream::Events),
+            ("chat", Stream::Chat),
+            ("queues", Stream::Queues),
+        ];
         for (name, stream) in streams.into_iter().chain(has_audit.then_some(("audit", Stream::Audit))) {
             self.add_records(name, stream)?;
         }
@@ -240,7 +250,19 @@ fn item(view: &State, person: &Person, payload: &ArchivePayload) -> Option<Value
             ChatRecord::Message(one) => Some(chat_item(view, one)),
             ChatRecord::Update(_) => None,
         },
+        ArchivePayload::Queue(record) => Some(queue_item(view, record)),
         ArchivePayload::Entry(_) => None,
+    }
+}
+
+fn queue_item(view: &State, record: &QueueRecord) -> Value {
+    let (at, agent) = (rfc3339(record.at), &record.agent);
+    match &record.entry {
+        QueueEntry::Call(_) => json!(crate::views::queue_call::QueueCallView::of(view, record)),
+        QueueEntry::Missed(queue) => json!({"at": at, "agent": agent, "missed_in": queue}),
+        QueueEntry::Presence { length_ms, pause } => {
+            json!({"until": at, "agent": agent, "logged_in_s": length_ms / 1_000, "pause": pause})
+        }
     }
 }
 

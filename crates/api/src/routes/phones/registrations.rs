@@ -2,7 +2,7 @@
 
 use std::ops::Bound;
 
-use tandem_state::{Binding, BindingKey, State, TenantId};
+use tandem_state::{Binding, BindingKey, Event, EventKind, State, TenantId};
 
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
@@ -10,8 +10,9 @@ use crate::lists::{Listed, Listing};
 use crate::page::{LIMIT_MAX, List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Path;
+use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::routes::Shared;
+use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::switch::BindingStatus;
 use crate::views::RegistrationView;
@@ -22,6 +23,7 @@ type RegistrationCursor = (TenantId, String, BindingKey);
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list_all), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
     table.route(handler!(list), Access::SUPERVISOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(last_ended), Access::SUPERVISOR, BodyLimit::None, ListKind::No);
 }
 
 /// List all registrations
@@ -42,6 +44,40 @@ pub(crate) async fn list_all(api: Shared, session: Session, list: Listing) -> Li
 pub(crate) async fn list(api: Shared, session: Session, list: Listing, Path(tenant): Path<String>) -> Listed {
     let (tenant, _) = session.tenant(&tenant)?;
     read(&api, &session, Some(tenant), list).await
+}
+
+/// The last registration of an extension that has ended. All fields are `null` if the retained events have none.
+#[derive(Debug, Default, serde::Serialize, utoipa::ToSchema)]
+struct EndedRegistrationView {
+    /// End. When the registration ended.
+    #[schema(format = DateTime)]
+    at: Option<String>,
+    /// Cause. `unregistered`, `expired`, `removed` or `connection_lost`. Example: `"expired"`.
+    cause: Option<String>,
+    /// Registration. The phone and its address.
+    registration: Option<RegistrationView>,
+}
+
+/// Get an extension's last ended registration
+///
+/// Returns when and why a phone of the extension was last lost.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations/ended/{number}", tag = "registrations",
+    params(("tenant" = String, Path), ("number" = String, Path), ReadConsistency),
+    responses((status = 200, body = EndedRegistrationView)))]
+async fn last_ended(
+    api: Shared,
+    session: Session,
+    Path((tenant, number)): Path<(String, String)>,
+) -> Result<JsonResponse<EndedRegistrationView>, Problem> {
+    let ((tenant, _), archive) = (session.tenant(&tenant)?, api.cluster.archive());
+    Ok(session.respond(match blocking(move || archive.last_unbinding(tenant, &number)).await?? {
+        Some(Event { at, kind: EventKind::RegistrationRemoved(binding, why), .. }) => EndedRegistrationView {
+            at: Some(crate::time::rfc3339(at)),
+            cause: Some(crate::views::variant_name(why)),
+            registration: Some(RegistrationView::of(&session.view, &binding, None, false)),
+        },
+        _ => EndedRegistrationView::default(),
+    }))
 }
 
 async fn read(api: &Api, session: &Session, tenant: Option<TenantId>, list: Listing) -> Listed {

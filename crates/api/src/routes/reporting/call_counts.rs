@@ -115,6 +115,20 @@ pub(crate) async fn outcomes(
     list.whole(blocking(move || calls.outcomes(&archive, &view)).await??).await
 }
 
+pub(crate) fn period(
+    session: &Session,
+    since: Option<&str>,
+    until: Option<&str>,
+) -> Result<Range<ClusterTime>, Problem> {
+    let until = parse_time("until", until)?;
+    let earliest = ClusterTime(until.unwrap_or(session.view.time).0.saturating_sub(PERIOD_MS));
+    let period = parse_time("since", since)?.unwrap_or(earliest)..until.unwrap_or(ClusterTime(u64::MAX));
+    if period.end < period.start {
+        return Err(Problem::bad_parameter("until", "until must not be before since"));
+    }
+    Ok(period)
+}
+
 /// A tenant's calls that started in a period.
 struct Calls {
     tenant: TenantId,
@@ -128,13 +142,7 @@ impl Calls {
         since: Option<&str>,
         until: Option<&str>,
     ) -> Result<Calls, Problem> {
-        let until = parse_time("until", until)?;
-        let earliest = ClusterTime(until.unwrap_or(session.view.time).0.saturating_sub(PERIOD_MS));
-        let period = parse_time("since", since)?.unwrap_or(earliest)..until.unwrap_or(ClusterTime(u64::MAX));
-        if period.end < period.start {
-            return Err(Problem::bad_parameter("until", "until must not be before since"));
-        }
-        Ok(Calls { tenant, period })
+        Ok(Calls { tenant, period: period(session, since, until)? })
     }
 
     /// Returns whether it has visited all candidates.

@@ -238,6 +238,8 @@ const QUEUES: &[Event] = &[
     ),
     ("agent.left", "An agent logged out of the queues.", &["extension"]),
     ("agent.back", "An agent logged in or ended a pause.", &["extension"]),
+    ("agent.logged_in", "An agent logged in to a single queue.", &["extension", "queue"]),
+    ("agent.logged_out", "An agent logged out of a single queue.", &["extension", "queue"]),
 ];
 
 const CONFERENCES: &[Event] = &[

@@ -1,3 +1,5 @@
+mod log;
+
 use tandem_callflow::{QueueStepState, StepState};
 
 use crate::config::{ConfigChange, Queue, QueueAgent, ScheduledCall};

@@ -251,6 +251,7 @@ impl Call {
         }
         call.attempts.restore(attempts, call.flow.is_running());
         call.legs.restore_connected_lines(&call.attempts);
+        call.flow.restore_survey(&call.legs, record.queued.as_ref());
         let lost_at_ms = record.owner_lost_at.map(|_| now.steady_ms.saturating_sub(call.attempts.outage_ms));
         let ids: Vec<LegId> = call.legs.leg_ids().collect();
         for id in ids {

@@ -81,6 +81,11 @@ impl Recorder {
     }
 
     pub(in crate::call) fn on_decision(&mut self, legs: &mut Legs, decision: RecordingEventKind) {
+        // The keys are no code then, and may be a door phone's.
+        if matches!(&decision, RecordingEventKind::Refused(why) if why == crate::features::recording::UNAVAILABLE)
+        {
+            return self.take_requester().into_iter().for_each(|id| legs.send_dtmf_to_peer(id, "*1"));
+        }
         if self.apply_decision(decision) {
             legs.request(Due::Media);
         }

@@ -77,12 +77,19 @@ impl Call {
         }
         let LeftQueue { flow_state, queue, .. } = *left;
         self.offers.terminate_pending_requests(&mut self.legs, &mut self.info_relay);
-        let agent = self.attempts.current.to.number.clone();
-        self.attempts.end_answered(&self.legs, now.cluster, |to| to.number == agent);
-        self.attempts.begin_flow(&self.legs, now, queue);
+        self.attempts.return_to_queue(&self.legs, now, queue);
         self.legs.phase = Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
         self.flow.running = Some(flow_state);
         self.run_step(now, Event::Unanswered("no_answer"));
         self.set_media();
+    }
+}
+
+impl Attempts {
+    /// The agent has hung up, and the caller is with the queue again.
+    pub(in crate::call) fn return_to_queue(&mut self, legs: &Legs, now: Now, queue: Party) {
+        let agent = self.current.to.number.clone();
+        self.end_answered(legs, now.cluster, |to| to.number == agent);
+        self.begin_flow(legs, now, queue);
     }
 }

@@ -6,6 +6,7 @@ mod forwarding;
 mod refusal;
 mod request;
 mod ring_group;
+mod survey;
 
 use std::sync::Arc;
 
@@ -492,6 +493,10 @@ impl FlowPosition {
         }
         if program.flow == QUEUE {
             return FlowPosition::queue(&step.id).map(|position| position.at_step_of(program));
+        }
+        if program.flow == survey::SURVEY {
+            return FlowPosition::survey(step.id.split_once('/')?.1)
+                .map(|position| position.at_step_of(program));
         }
         if program.flow == DIRECTORY {
             return FlowPosition::directory().map(|position| position.at_step_of(program));

@@ -25,6 +25,7 @@ impl Call {
         };
         let Some(running) = &mut self.flow.running else { return };
         let Some(queue) = running.position.current_queue().map(|(name, _)| name.to_owned()) else { return };
+        running.survey = status.survey.take();
         running.overflows.end_queue_loop(&queue, &mut status);
         let is_end = |(of, event): &mut (String, QueueDecision)| {
             *of == queue && matches!(event, QueueDecision::Ended(_))

@@ -502,6 +502,7 @@ impl Call {
         self.offers.acknowledge_answer(&mut self.legs, winner);
         self.legs.phase =
             Phase::Bridged { winner, until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
+        self.flow.plan_survey(&self.legs);
         if self.legs.winner().is_some_and(Leg::is_over) {
             return self.legs.check_agent_drop();
         }

@@ -204,9 +204,10 @@ impl<'a> Walk<'a> {
     fn offer(&mut self, position: &FlowPosition, payer: &Party, steps: &mut Steps) {
         let (view, tenant) = (self.ctx.view, self.tenant);
         let queue = position.current_queue().and_then(|(name, _)| view.find::<Queue>(tenant, name));
-        for number in queue.into_iter().flat_map(|queue| &queue.agents).map(|agent| &agent.extension) {
+        let Some(queue) = queue else { return };
+        for number in queue.agents.iter().map(|agent| &agent.extension) {
             let is_dnd = view.extension(tenant, number).is_some_and(|own| own.is_dnd(view.time, ""));
-            let reason = match view.agent(tenant, number).0 {
+            let reason = match queue.agent_state(view, tenant, number).0 {
                 AgentState::Idle if *number == self.caller.number => "busy",
                 AgentState::Idle => {
                     for found in self.resolve(position, payer, std::slice::from_ref(number)) {

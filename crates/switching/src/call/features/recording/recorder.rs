@@ -56,6 +56,10 @@ impl Recorder {
         is_told
     }
 
+    pub(super) fn take_requester(&mut self) -> Option<LegId> {
+        self.requester.take()
+    }
+
     /// Announces a decision to the leg that pressed `*1`. False if no leg waits for one.
     pub(super) fn tell_requester(&mut self, decision: &RecordingEventKind) -> bool {
         let prompt = match decision {

@@ -1,24 +1,31 @@
 //! Queue agents and their states: log in, pause and log out.
 
 use serde::{Deserialize, Serialize};
-use tandem_state::config::Queue;
+use tandem_state::config::{Queue, QueueAgent};
+use tandem_state::queues::{QueueAction, QueueLogin};
 use tandem_state::{Absence, AgentState, ClusterTime, Command, State, TenantId};
 use utoipa::ToSchema;
 
-use crate::change::{JsonRequest, execute};
+use super::{check_agent, visible_queue};
+use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::response::JsonResponse;
+use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::resources::edit;
+use crate::session::Session;
 use crate::time::rfc3339;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Whole);
     table.route(handler!(set_state), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(set_login), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(add_member), Access::SUPERVISOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(remove_member), Access::SUPERVISOR, BodyLimit::None, ListKind::No);
 }
 
 /// A queue agent and the agent's current state.
@@ -30,6 +37,8 @@ pub(crate) struct AgentView {
     name: String,
     /// Queues. The queues that the agent is a member of. Example: `["support"]`.
     queues: Vec<String>,
+    /// Logged in to. Those of them that the agent has not logged out of. Example: `["support"]`.
+    logged_in: Vec<String>,
     /// State. `idle` (available), `offered` (ringing), `talking`, `wrap_up`, `paused`, or `away` (logged out or not
     /// registered). Example: `"idle"`.
     #[schema(value_type = String)]
@@ -104,11 +113,7 @@ pub(crate) async fn set_state(
     JsonRequest { session, key, body }: JsonRequest<AgentStateBody>,
 ) -> Result<JsonResponse<AgentView>, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
-    if session.only_extension().is_some_and(|only| only != extension)
-        || !session.can_see_agent(tenant, &extension)
-    {
-        return Err(Problem::not_found(format!("no agent {extension}")));
-    }
+    check_agent(&session, tenant, &extension)?;
     let absence = match body.state {
         AgentAvailability::Idle => None,
         AgentAvailability::Paused => Some(Absence::Paused(body.reason)),
@@ -119,14 +124,106 @@ pub(crate) async fn set_state(
     Ok(JsonResponse::ok(done.position, agent_view(&api.cluster.view(), tenant, &extension)))
 }
 
-fn agent_view(view: &State, tenant: TenantId, extension: &str) -> AgentView {
+/// An agent's login to one queue.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct QueueLoginBody {
+    /// Logged in. Whether the agent takes this queue's calls.
+    logged_in: bool,
+}
+
+/// Log an agent in to one queue
+///
+/// Logs the agent in to this queue, or out of it, and leaves the others as they are. An agent who leaves the last one
+/// is logged out. Users can do this for themselves, and supervisors in their queues.
+#[utoipa::path(put, path = "/v1/tenants/{tenant}/agents/{extension}/queues/{queue}", tag = "queues",
+    params(("tenant" = String, Path), ("extension" = String, Path), ("queue" = String, Path)),
+    request_body = QueueLoginBody, responses((status = 200, body = AgentView)))]
+async fn set_login(
+    api: Shared,
+    Path((tenant, extension, queue)): Path<(String, String, String)>,
+    JsonRequest { session, key, body }: JsonRequest<QueueLoginBody>,
+) -> Result<JsonResponse<AgentView>, Problem> {
+    let (tenant, _) = session.tenant(&tenant)?;
+    check_agent(&session, tenant, &extension)?;
+    if extension != session.identity.extension {
+        visible_queue(&session, tenant, &queue)?;
+    }
+    let login = QueueLogin { agent: extension.clone(), queue, is_logged_in: body.logged_in };
+    let done = execute(&api, &session, key, QueueAction::SetLogin(login).of(tenant)).await?;
+    Ok(JsonResponse::ok(done.position, agent_view(&api.cluster.view(), tenant, &extension)))
+}
+
+/// Add an agent to a queue
+///
+/// Makes the extension an agent, in the first tier and without skills. A supervisor who is limited to some queues can
+/// only add an agent of another of them, because an agent's calls can be monitored.
+#[utoipa::path(put, path = "/v1/tenants/{tenant}/queues/{queue}/agents/{extension}", tag = "queues",
+    params(("tenant" = String, Path), ("queue" = String, Path), ("extension" = String, Path)),
+    responses((status = 204, description = "The extension is an agent")))]
+async fn add_member(
+    api: Shared,
+    Path(path): Path<(String, String, String)>,
+    request: WriteRequest,
+) -> Result<NoContent, Problem> {
+    set_member(api, path, request, true).await
+}
+
+/// Remove an agent from a queue
+///
+/// Takes the extension out of the queue, with its tier and skills. Supervisors can do this in their queues.
+#[utoipa::path(delete, path = "/v1/tenants/{tenant}/queues/{queue}/agents/{extension}", tag = "queues",
+    params(("tenant" = String, Path), ("queue" = String, Path), ("extension" = String, Path)),
+    responses((status = 204, description = "The extension is no agent")))]
+async fn remove_member(
+    api: Shared,
+    Path(path): Path<(String, String, String)>,
+    request: WriteRequest,
+) -> Result<NoContent, Problem> {
+    set_member(api, path, request, false).await
+}
+
+async fn set_member(
+    api: Shared,
+    (name, queue, extension): (String, String, String),
+    WriteRequest { session, key }: WriteRequest,
+    is_member: bool,
+) -> Result<NoContent, Problem> {
+    let change = |session: &Session| -> Result<Queue, Problem> {
+        let (tenant, _) = session.tenant(&name)?;
+        let mut queue = visible_queue(session, tenant, &queue)?.clone();
+        if !is_member {
+            queue.agents.retain(|agent| agent.extension != extension);
+        } else if !queue.has_agent(&extension) {
+            let why = "only an administrator can add somebody who is in none of your queues";
+            check_agent(session, tenant, &extension).map_err(|_| Problem::forbidden(why))?;
+            queue.agents.push(QueueAgent { extension: extension.clone(), ..QueueAgent::default() });
+        }
+        Ok(queue)
+    };
+    Ok(NoContent { position: edit(&api, session, key, &name, change).await?.into_value().0 })
+}
+
+pub(super) fn agent_view(view: &State, tenant: TenantId, extension: &str) -> AgentView {
+    agent_view_within(view, tenant, extension, &|_| true)
+}
+
+/// Names only some of the agent's queues.
+pub(super) fn agent_view_within(
+    view: &State,
+    tenant: TenantId,
+    extension: &str,
+    is_shown: &dyn Fn(&str) -> bool,
+) -> AgentView {
     let (state, since) = match view.agent(tenant, extension) {
         (AgentState::Talking, _) if view.calls.only_rings(&view.common, tenant, extension) => {
             (AgentState::Offered, ClusterTime::default())
         }
         known => known,
     };
-    let queues = view.all_of::<Queue>(tenant).filter(|queue| queue.has_agent(extension));
+    let own =
+        view.all_of::<Queue>(tenant).filter(|queue| queue.has_agent(extension) && is_shown(&queue.name));
+    let queues = Vec::from_iter(own.map(|queue| queue.name.clone()));
     let known = view.queues.agents().get(&(tenant, extension.to_owned()));
     let reason = match known.and_then(|agent| agent.absence.as_ref()) {
         Some(Absence::Paused(reason)) => reason.clone(),
@@ -139,7 +236,12 @@ fn agent_view(view: &State, tenant: TenantId, extension: &str) -> AgentView {
     AgentView {
         extension: extension.to_owned(),
         name: view.extension(tenant, extension).map_or_else(String::new, |one| one.name.clone()),
-        queues: queues.map(|queue| queue.name.clone()).collect(),
+        logged_in: queues
+            .iter()
+            .filter(|queue| view.queues.is_logged_in(tenant, queue, extension))
+            .cloned()
+            .collect(),
+        queues,
         state,
         since: (since != ClusterTime::default()).then(|| rfc3339(since)),
         reason,

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
-use tandem_state::config::Queue;
-use tandem_state::{ClusterTime, QueueStats, StatsSubject, TenantId};
+use tandem_cluster::archive::QueueReportRow;
+use tandem_state::{ClusterTime, QueueStats, State, StatsSubject, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::freshness::ReadConsistency;
@@ -62,7 +62,7 @@ pub(crate) struct StatsView {
     overflowed: u32,
     /// Service level. The percentage of finished waits that were answered within the queue's `answer_within`. `null`
     /// for an agent, or if no wait has finished. Example: `85`.
-    service_level_percent: Option<u32>,
+    pub(super) service_level_percent: Option<u32>,
     /// Average speed of answer. The mean wait of answered calls (ASA), in seconds. Example: `14`.
     answer_speed_s: u64,
     /// Longest wait. The longest wait of an answered call, in seconds. Example: `95`.
@@ -79,29 +79,20 @@ pub(crate) struct StatsView {
 
 impl From<QueueStats> for StatsView {
     fn from(all: QueueStats) -> StatsView {
-        let busy_ms = all.talked_ms.saturating_add(all.wrap_up_ms);
-        let decided = all.offered.min(all.answered.saturating_add(all.missed).saturating_add(all.left));
+        let row = QueueReportRow::from(all);
         StatsView {
-            offered: all.offered,
-            answered: all.answered,
-            abandoned: all.missed,
-            overflowed: all.left,
-            service_level_percent: (decided > 0 && all.available_ms == 0)
-                .then(|| all.in_time.saturating_mul(100) / decided),
-            answer_speed_s: seconds(all.waited_ms.checked_div(u64::from(all.answered)).unwrap_or(0)),
-            longest_wait_s: seconds(all.longest_ms),
-            talk_s: seconds(all.talked_ms),
-            wrap_up_s: seconds(all.wrap_up_ms),
-            occupancy_percent: busy_ms
-                .saturating_mul(100)
-                .checked_div(all.available_ms)
-                .map(|share| share.min(100)),
+            offered: row.offered,
+            answered: row.answered,
+            abandoned: row.abandoned,
+            overflowed: row.overflowed,
+            service_level_percent: row.service_level_percent.filter(|_| all.available_ms == 0),
+            answer_speed_s: row.answer_speed_s.unwrap_or(0),
+            longest_wait_s: row.longest_wait_s,
+            talk_s: row.talk_s,
+            wrap_up_s: row.wrap_up_s,
+            occupancy_percent: row.occupancy_percent,
         }
     }
-}
-
-fn seconds(ms: u64) -> u64 {
-    ms.saturating_add(500) / 1_000
 }
 
 /// A queue's statistics for a period, in total and by hour.
@@ -155,10 +146,8 @@ pub(crate) async fn queue_stats(
     Query(query): Query<StatsQuery>,
 ) -> Result<Response, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
-    if session.view.find::<Queue>(tenant, &queue).is_none() || !session.identity.can_see_queue(&queue) {
-        return Err(Problem::not_found(format!("no queue {queue}")));
-    }
-    let (from, to) = bounds(&session, tenant, &query)?;
+    super::visible_queue(&session, tenant, &queue)?;
+    let (from, to) = bounds(&session.view, tenant, &query)?;
     let own = StatsSubject::Queue(queue);
     let mut rows =
         session.view.queues.stats_of(&session.view.common, &session.view.calls, tenant, (from, to));
@@ -185,7 +174,7 @@ pub(crate) async fn tenant_stats(
     Query(query): Query<StatsQuery>,
 ) -> Result<Response, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
-    let (from, to) = bounds(&session, tenant, &query)?;
+    let (from, to) = bounds(&session.view, tenant, &query)?;
     let mut rows =
         session.view.queues.stats_of(&session.view.common, &session.view.calls, tenant, (from, to));
     rows.retain(|(_, subject, _)| match subject {
@@ -200,19 +189,30 @@ pub(crate) async fn tenant_stats(
     if wants_csv(&query)? {
         return Ok(csv(&rows));
     }
-    let mut sums: BTreeMap<StatsSubject, QueueStats> = BTreeMap::new();
-    for (_, subject, one) in rows {
-        let sum = sums.entry(subject).or_default();
-        *sum = sum.plus(one);
-    }
     let mut found = TenantStatsView { queues: BTreeMap::new(), agents: BTreeMap::new() };
-    for (subject, sum) in sums {
+    for (subject, sum) in sums(rows) {
         match subject {
             StatsSubject::Queue(name) => drop(found.queues.insert(name, sum.into())),
             StatsSubject::Agent(number) => drop(found.agents.insert(number, sum.into())),
         }
     }
     Ok(session.respond(found).into_response())
+}
+
+fn sums(rows: Vec<(ClusterTime, StatsSubject, QueueStats)>) -> BTreeMap<StatsSubject, QueueStats> {
+    let mut sums: BTreeMap<StatsSubject, QueueStats> = BTreeMap::new();
+    for (_, subject, one) in rows {
+        let sum = sums.entry(subject).or_default();
+        *sum = sum.plus(one);
+    }
+    sums
+}
+
+pub(super) fn of_today(
+    view: &State,
+    tenant: TenantId,
+) -> Result<BTreeMap<StatsSubject, QueueStats>, Problem> {
+    Ok(sums(view.queues.stats_of(view, &view.calls, tenant, bounds(view, tenant, &StatsQuery::default())?)))
 }
 
 fn wants_csv(query: &StatsQuery) -> Result<bool, Problem> {
@@ -223,13 +223,9 @@ fn wants_csv(query: &StatsQuery) -> Result<bool, Problem> {
     }
 }
 
-fn bounds(
-    session: &Session,
-    tenant: TenantId,
-    query: &StatsQuery,
-) -> Result<(ClusterTime, ClusterTime), Problem> {
-    let now = session.view.time.plus_ms(1);
-    let zone = session.view.tenant(tenant).map_or("UTC", |tenant| tenant.timezone.as_str());
+fn bounds(view: &State, tenant: TenantId, query: &StatsQuery) -> Result<(ClusterTime, ClusterTime), Problem> {
+    let now = view.time.plus_ms(1);
+    let zone = view.tenant(tenant).map_or("UTC", |tenant| tenant.timezone.as_str());
     let from = parse_time("from", query.from.as_deref())?.unwrap_or_else(|| midnight(now, zone));
     let to = parse_time("to", query.to.as_deref())?.unwrap_or(now);
     if to < from {
