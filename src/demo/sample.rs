@@ -5,6 +5,7 @@
 //! the past, and moves that clock forward day by day ([`history`]). The ordinary state machine and billing jobs
 //! therefore produce the ledger, the spend counters and the invoices.
 
+mod call_centre;
 mod calls;
 mod endpoints;
 mod faults;

@@ -152,7 +152,7 @@ impl<'a> CallMaker<'a> {
         Some(Party { number: one.number.clone(), name: one.name.clone() })
     }
 
-    fn outside_party(&mut self) -> Option<Party> {
+    pub(super) fn outside_party(&mut self) -> Option<Party> {
         let range = self.random.weighted(RANGES.into_iter())?;
         Some(Party { number: format!("{range}{:02}", self.random.between(0, 100)), name: String::new() })
     }

@@ -136,6 +136,8 @@ tenants:
         agents: ["105", "106", {extension: "107", tier: 1}]
         announce: 60s
         record: true
+        outcomes: [Solved, Sale, Escalated]
+        thresholds: {waiting: 3, wait_s: 120, service_level_percent: 80}
     rooms:
       - {name: board, display_name: Board room, moderators: ["101"]}
     ring_groups:

@@ -1,14 +1,17 @@
 //! Replays the sample provider's days since the start of last month: calls, weekly top-ups and the monthly invoices.
 
+use anyhow::Context;
 use jiff::civil::{Date, Weekday};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use serde_json::Value;
 use tandem_state::billing::money::Money;
 use tandem_state::emergency::registration::{DidAddress, RegistrationStage};
+use tandem_state::queues::QueueAction;
 use tandem_state::survival::SurvivalAction;
 use tandem_state::{Cdr, ClusterTime, Command, EntryKind, NewEntry, Principal};
 
+use super::call_centre::CallCentre;
 use super::calls::CallMaker;
 use super::messages::Messages;
 use super::past_node::PastNode;
@@ -18,6 +21,7 @@ use crate::demo::layout::Layout;
 pub(super) const OPERATOR: &str = "olivia@provider.example";
 /// The time zone of all sample customers.
 const ZONE: &str = "Europe/London";
+const CALL_CENTRE_DAYS: usize = 31;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 /// How far the replay ends before the real time. Cluster time must never be ahead, because it cannot go back.
@@ -66,12 +70,23 @@ pub(super) async fn write(layout: &Layout, token: &str, files: &[Value]) -> anyh
     for day in &days {
         cdrs.extend(calls_of_day(&mut maker, *day, midnight(*day, &zone)?));
     }
+    let (acme, _) = view.tenant_by_name("acme").context("the sample has no tenant acme")?;
+    let mut centre = CallCentre::new(acme);
+    for day in days.iter().rev().take(CALL_CENTRE_DAYS).rev().filter(|day| !is_weekend(**day)) {
+        centre.add_day(&mut maker, midnight(*day, &zone)?);
+    }
+    cdrs.append(&mut centre.cdrs);
+    // The invented shifts are the agents' only time.
+    node.commit_all(centre.logins(false)).await?;
     cdrs.sort_by_key(|cdr| cdr.end);
     for day in days {
         let evening = ClusterTime(midnight(day.tomorrow()?, &zone)?.0 - MINUTE_MS).min(end);
         let later = cdrs.split_off(cdrs.partition_point(|cdr| cdr.end <= evening));
         replay_day(&node, day, evening, std::mem::replace(&mut cdrs, later)).await?;
+        let log = centre.log.extract_if(.., |record| record.at <= evening).collect();
+        node.commit_all(vec![QueueAction::Archive(log).of(acme)]).await?;
     }
+    node.commit_all(centre.logins(true)).await?;
     messages.store(&node).await?;
     node.commit(Principal::Token(OPERATOR.to_owned()), SurvivalAction::Allow(true).into()).await?;
     node.cluster.shutdown().await;
@@ -95,11 +110,14 @@ fn midnight(day: Date, zone: &TimeZone) -> anyhow::Result<ClusterTime> {
     Ok(ClusterTime(u64::try_from(day.to_zoned(zone.clone())?.timestamp().as_millisecond())?))
 }
 
+fn is_weekend(day: Date) -> bool {
+    matches!(day.weekday(), Weekday::Saturday | Weekday::Sunday)
+}
+
 fn calls_of_day(maker: &mut CallMaker<'_>, day: Date, midnight: ClusterTime) -> Vec<Cdr> {
-    let is_weekend = matches!(day.weekday(), Weekday::Saturday | Weekday::Sunday);
     let mut cdrs = Vec::new();
     for customer in &CUSTOMERS {
-        let typical = if is_weekend { customer.calls.1 } else { customer.calls.0 };
+        let typical = if is_weekend(day) { customer.calls.1 } else { customer.calls.0 };
         for _ in 0..typical * maker.random.between(75, 126) / 100 {
             let hour = maker.random.weighted(customer.hours.into_iter().zip(0_u64..)).unwrap_or(0);
             let start = midnight.plus_ms(hour * HOUR_MS + u64::from(maker.random.between(0, 3_600_000)));
