@@ -2,7 +2,7 @@
 # Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
 # docs/internals/benchmarks.md.
 #
-#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register idle calls ladder sustained tenants relay browser media streams commits failover detection binary avalanche storage scrub lists reports import"  a part
+#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register idle calls ladder sustained tenants relay browser media streams commits failover detection binary avalanche storage scrub lists reports queues import"  a part
 #
 #   BENCH_BIN=DIR  programs other than those in target/release
 #
@@ -19,7 +19,7 @@ export PATH=$PATH:/usr/sbin:/sbin
 target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=${BENCH_BIN:-$target/release}
 phones=$bin/tandem-phones
-only=${BENCH_ONLY:-register idle calls ladder sustained tenants relay browser media streams commits failover detection binary avalanche storage scrub lists reports import}
+only=${BENCH_ONLY:-register idle calls ladder sustained tenants relay browser media streams commits failover detection binary avalanche storage scrub lists reports queues import}
 rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
 if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
 
@@ -664,6 +664,19 @@ bench_reports() {
     done
 }
 
+bench_queues() {
+    local own peer by
+    say "reports over a year of $commands queue calls"
+    own=$("$bin/examples/reports" "$commands" --queues "$work/queues.csv") || { say "queue reports failed"; return; }
+    peer=$(tests/bench/queue-reports-sqlite.sh "$work/queues.csv") || say "SQLite failed"
+    for by in queue agent hour number outcome; do
+        take "$own" "queues/$by" ".$by.median_ms"
+        take "$peer" "queues/$by/sqlite" ".$by"
+    done
+    take "$own" queues/calls .calls.median_ms
+    take "$own" queues/max '[.[].max_ms] | max'
+}
+
 bench_import() {
     local domains seconds kilobytes
     for domains in 100 1000; do
@@ -850,6 +863,13 @@ table() { # table PART
             row '... peak memory, MB' "import/$size/memory" - ''
         done
         ;;
+    queues)
+        for by in queue agent hour number outcome; do
+            row "A year of $commands queue calls by $by, ms" "queues/$by" "queues/$by/sqlite" SQLite
+        done
+        row "... a page of one agent's calls, ms" queues/calls - ''
+        row '... the slowest of all these requests, ms' queues/max - ''
+        ;;
     reports)
         for size in $((commands / 10)) $commands; do
             beside() { row "$1" "reports/$size/$2" "reports/$size/$2/sqlite" 'SQLite with indexes'; }
@@ -893,7 +913,7 @@ section() { # section PART
     } | tee -a "$work/table"
 }
 : >"$work/table"
-for part in register idle calls ladder sustained tenants relay browser media streams commits failover detection binary avalanche storage age scrub lists reports import provider; do section $part; done >"$work/section"
+for part in register idle calls ladder sustained tenants relay browser media streams commits failover detection binary avalanche storage age scrub lists reports queues import provider; do section $part; done >"$work/section"
 cat "$work/table"
 [ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
     { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }
