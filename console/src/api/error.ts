@@ -1,4 +1,5 @@
-import { t } from "../i18n";
+import { language, t } from "../i18n";
+import { refusalText } from "../i18n/refusals";
 import type { Schemas } from "./types";
 
 /** An error response of the API (RFC 9457). The status is 0 if no node responded. */
@@ -39,12 +40,19 @@ export async function toApiError(response: Response): Promise<ApiError | EditCon
 
 export const isNotFound = (error: unknown) => error instanceof ApiError && error.status === 404;
 
-/** An error as a sentence. The detail of a refused value ("is empty") has a reason, and gets `subject` or its field. */
-export function errorText(error: unknown, subject?: string): string {
+/** The detail of a refused value ("is empty") has a reason, and gets `subject` or its field. */
+function sentenceOf(error: unknown, subject?: string): string {
   const detail = (error instanceof Error ? error.message : String(error)).replaceAll("`", "");
   const field = error instanceof ApiError ? error.field?.split(/[ .]/).at(-1)?.replaceAll("_", " ") : undefined;
   const isPredicate =
     error instanceof ApiError && error.reason !== undefined && (error.code === "invalid_value" || field !== undefined);
   const text = isPredicate ? `${subject ?? field ?? t("The value")} ${detail}` : detail;
   return text.charAt(0).toUpperCase() + text.slice(1) + (/[.?!]$/.test(text) ? "" : ".");
+}
+
+/** An error as a sentence, in the console's language as far as its code allows. */
+export function errorText(error: unknown, subject?: string): string {
+  if (!(error instanceof ApiError) || !error.code) return sentenceOf(error, subject);
+  if (error.message.startsWith("is not E.164")) return t("Enter the whole number, with + and its country code.");
+  return language === "en" ? sentenceOf(error, subject) : refusalText(error.code, error.reason, sentenceOf(error));
 }
