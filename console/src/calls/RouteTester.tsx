@@ -8,6 +8,7 @@ import { apiWord } from "../i18n/apiWords";
 import { EmptyState, FieldRow, Form, Loaded, Page, PickerField, Section, StatusBadge, TextField } from "../kit";
 import { SelectField, type Tone, humanize, setUrlParams, useForm, useUrlState } from "../kit";
 import { formatPhone, toE164 } from "../kit";
+import { PhoneField } from "../kit/form/PhoneField";
 import { useNames, withNames } from "../kit/names";
 import { useExtensionLabel } from "../pbx/useExtensionLabel";
 import { causeOf } from "./causes";
@@ -159,7 +160,7 @@ export default function RouteTester() {
           <SelectField
             name="caller"
             label={t("Caller")}
-            description={t("An outside caller can dial only your DIDs.")}
+            description={t("An outside caller can dial only your phone numbers.")}
             options={CALLERS}
             required
           />
@@ -167,7 +168,7 @@ export default function RouteTester() {
             {caller === "extension" && (
               <PickerField name="extension" kind="extension" label={t("Calling extension")} required />
             )}
-            {caller === "number" && <TextField name="number" type="tel" label={t("Caller's number")} required />}
+            {caller === "number" && <PhoneField name="number" label={t("Caller's number")} required />}
             <TextField name="to" label={t("Dialled number")} placeholder={t("As the caller dials it")} required />
           </FieldRow>
           <Button type="submit" loading={form.isSubmitting} ml="auto">

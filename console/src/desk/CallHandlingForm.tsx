@@ -3,8 +3,9 @@ import type { ReactElement } from "react";
 import { useAllows, useGet, useIsLimited } from "../api";
 import { refreshed } from "../api/cache";
 import { t } from "../i18n";
-import { FieldRow, Form, HoursField, SecretField, SwitchField, TagsField, TextField } from "../kit";
+import { FieldRow, Form, HoursField, SecretField, SwitchField, TextField } from "../kit";
 import { Loaded, Section, useAction, useField, useForm } from "../kit";
+import { PhoneField, PhoneListField } from "../kit/form/PhoneField";
 import { AdminFields, May } from "../kit/rights";
 import { GroupLogins } from "../pbx/ring-groups/logins";
 import { useFeatureCodes } from "../pbx/codes/useFeatureCodes";
@@ -64,7 +65,7 @@ function Calendar({ error }: { error?: string | null }): ReactElement {
         </FieldRow>
       )}
       {(calendar?.url || calendar?.mailbox) && (
-        <TagsField
+        <PhoneListField
           name="calendar.except"
           label={t("Callers who always ring through")}
           placeholder={t("Add a number")}
@@ -100,7 +101,7 @@ function Settings({ saved, ...path }: Props): ReactElement {
             t("Press *40 during a call to move it to your mobile. Dial {pull} on a phone to move it back.", { pull })
           }
         >
-          <TextField name="mobile" type="tel" label={t("Mobile number")} placeholder="+44 7700 900123" maw={260} />
+          <PhoneField name="mobile" label={t("Mobile number")} placeholder="+44 7700 900123" maw={260} />
           <SwitchField
             name="ring_mobile"
             label={t("Also ring my mobile")}
@@ -117,7 +118,7 @@ function Settings({ saved, ...path }: Props): ReactElement {
         </Section>
       </AdminFields>
       <Section title={t("Blocked callers")}>
-        <TagsField
+        <PhoneListField
           name="refuses"
           label={t("Reject calls from")}
           description={t("Add “anonymous” to reject callers who withhold their number.")}

@@ -6,6 +6,7 @@ import { useState } from "react";
 import { type Schemas, api, useCurrent, useGet, useTenant } from "../api";
 import { t } from "../i18n";
 import { DataTable, FormDialog, Section, TextField, formatPhone, sentence, useForm } from "../kit";
+import { PhoneField } from "../kit/form/PhoneField";
 import { toNumber } from "../pbx/names";
 
 type Extension = Schemas["Extension"];
@@ -51,9 +52,8 @@ function PersonDialog({ extension, onClose }: { extension: Extension; onClose: (
         placeholder={t("None")}
         data-autofocus
       />
-      <TextField
+      <PhoneField
         name="teams_number"
-        type="tel"
         label={t("Teams number")}
         description={t("The user's phone number in Teams, with its country code.")}
         placeholder={t("None")}

@@ -3,8 +3,9 @@ import { MessageSquareOff, Plus } from "lucide-react";
 import { useState } from "react";
 import { api, useTenant } from "../api";
 import { t } from "../i18n";
-import { ConfirmButton, DataTable, FormDialog, Page, TextField } from "../kit";
+import { ConfirmButton, DataTable, FormDialog, Page } from "../kit";
 import { formatDateTime, formatPhone, tenantPath, useForm } from "../kit";
+import { PhoneField } from "../kit/form/PhoneField";
 
 const ENTRY = "/v1/tenants/{tenant}/sms-opt-outs/{number}";
 
@@ -18,7 +19,7 @@ function AddDialog({ onClose }: { onClose: () => void }) {
   });
   return (
     <FormDialog form={form} title={t("Add opt-out")} onClose={onClose}>
-      <TextField name="number" type="tel" label={t("Phone number")} required data-autofocus />
+      <PhoneField name="number" label={t("Phone number")} required data-autofocus />
     </FormDialog>
   );
 }

@@ -1,7 +1,8 @@
 import { Fieldset, Switch } from "@mantine/core";
 import type { ReactElement } from "react";
 import { t } from "../../i18n";
-import { DurationField, FieldRow, Section, SwitchField, TagsField, useField } from "../../kit";
+import { DurationField, FieldRow, Section, SwitchField, useField } from "../../kit";
+import { PhoneListField } from "../../kit/form/PhoneField";
 import { AdminFields } from "../../kit/rights";
 import { ForwardField } from "./ForwardField";
 import type { CallHandling, ExtensionRef } from "./save";
@@ -47,7 +48,7 @@ export function Forwarding(path: ExtensionRef): ReactElement {
     <Section title={t("Call forwarding")} description={t("Choose voicemail or a colleague, or type a number.")}>
       <Forwards {...path} name="forward" />
       <AdminFields>
-        <TagsField
+        <PhoneListField
           name="forward_except"
           label={t("Forwarding exceptions")}
           description={t("These callers ring through when all calls are forwarded. Add “internal” for all colleagues.")}

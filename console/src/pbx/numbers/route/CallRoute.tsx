@@ -11,6 +11,7 @@ import { causeOf } from "../../../calls/causes";
 import { ANONYMOUS, memberText } from "../../../calls/findings";
 import { t } from "../../../i18n";
 import { Loaded, Section, StatusBadge, formatPhone, toE164 } from "../../../kit";
+import { useDialRules } from "../../../kit/form/dialRules";
 import { useNames } from "../../../kit/names";
 import { type Flow, isDid, split } from "../../routing/destination";
 import { useNumbers } from "../../routing/numbers";
@@ -130,7 +131,8 @@ export default function CallRoute({ number }: { number: string }): ReactNode {
   const colleague = extensions.filter((extension) => extension !== split(to)[1]).at(-1) ?? extensions[0];
   const [typed, setTyped] = useState("");
   const [isInbound, [settled]] = [isDid(number), useDebouncedValue(typed, TYPING_MS)];
-  const from = isInbound ? toE164(settled).toLowerCase() || OUTSIDE_CALLER : colleague;
+  const rules = useDialRules(useTenant());
+  const from = isInbound ? toE164(settled, rules).toLowerCase() || OUTSIDE_CALLER : colleague;
   const isSimulated = canSimulate && Boolean(script.at || script.unanswered);
   const description = isSimulated
     ? t("A simulation of the call flow, without the forwards of extensions. The caller presses no key.")
