@@ -4,7 +4,7 @@ import { useEffect, useEffectEvent, useRef } from "react";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import { locale, t } from "../i18n";
-import { NO_VALUE, formatDate, formatDateTime, formatNumber } from "./format";
+import { NO_VALUE, formatDate, formatDateTime, formatNumber, formatTime } from "./format";
 
 export interface ChartSeries {
   label: string;
@@ -23,6 +23,8 @@ interface Props {
   series: ChartSeries[];
   format?: (value: number) => string;
   height?: number;
+  /** The times stand for the hours of any day, so the legend names no date. */
+  isTimeOfDay?: boolean;
 }
 
 const COLORS = ["brand", "teal", "orange", "grape", "cyan", "pink"];
@@ -38,14 +40,15 @@ function timeLabels(_plot: uPlot, ticks: number[], _axis: number, _space: number
   return ticks.map((tick) => new Date(tick * 1000).toLocaleString(locale, options));
 }
 
-function chartOptions({ series, height = 240, format = formatNumber }: Props, colors: string[], isDark: boolean) {
+function chartOptions(props: Props, colors: string[], isDark: boolean) {
+  const { series, height = 240, format = formatNumber, isTimeOfDay } = props;
   const axis = {
     stroke: isDark ? "#a3acbd" : "#566074",
     ticks: { show: false },
     font: `12px ${getComputedStyle(document.body).fontFamily}`,
   };
   const showTime = (plot: uPlot, time: number | null) =>
-    time === null ? NO_VALUE : (isDaily(plot) ? formatDate : formatDateTime)(time * 1000);
+    time === null ? NO_VALUE : (isTimeOfDay ? formatTime : isDaily(plot) ? formatDate : formatDateTime)(time * 1000);
   const lines = series.map(({ label, kind = "area" }, index): uPlot.Series => ({
     label,
     stroke: colors[index],

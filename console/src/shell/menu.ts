@@ -12,13 +12,14 @@ export const settingsPage = (tenant?: string) =>
 const SET_UP = ["", "extensions", "numbers", "ring-groups", "hours"];
 const SUPPORT = [...SET_UP, "history", "cdrs", "live-calls", "recordings", "registrations", "billing", "orders"];
 const DESK = ["reception", "voicemail", "chat", "history", "recordings"];
+const QUEUES = ["wallboard", "queue-reports", "queues"];
 
 /** The pages of each role's daily work, by their path below the tenant. All other entries go under "Settings". */
 const DAILY: Record<Session["role"], string[]> = {
   operator: SUPPORT,
   reseller: SUPPORT,
   tenant_admin: [...SET_UP, ...DESK, "billing", "shop"],
-  supervisor: [...DESK, "wallboard", "call-handling", "phone-book", "queues", "live-calls", "missed-calls", "usage"],
+  supervisor: [...DESK, ...QUEUES, "call-handling", "phone-book", "live-calls", "missed-calls", "usage"],
   user: ["start", ...DESK, "wallboard", "call-handling", "phone-book", "sms", "scheduled-calls"],
 };
 
