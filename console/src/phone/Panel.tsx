@@ -46,7 +46,9 @@ export function Panel({ account, onClose }: { account: SipAccount; onClose: () =
   const { call, message } = state;
   useCallFocus(call?.phase);
   const [showsDevices, setShowsDevices] = useState(false);
-  const onKeyDown = ({ key, target }: KeyboardEvent): void => {
+  const onKeyDown = ({ key, altKey, ctrlKey, target }: KeyboardEvent): void => {
+    // Alt and a digit choose an agent's outcome code. AltGr, which some layouts need for "#", also sets Ctrl.
+    if (altKey && !ctrlKey) return;
     if (key === "Escape") onClose();
     else if (call && isDtmfKey(key) && !(target instanceof HTMLInputElement)) send({ type: "dtmf", digit: key });
   };

@@ -21,6 +21,7 @@ const SIDEBAR_WIDTH = 232;
 const TenantSwitcher = lazy(() => import("./TenantSwitcher").then((module) => ({ default: module.TenantSwitcher })));
 const PasswordPrompt = lazy(() => import("../auth/PasswordPrompt"));
 const ScreenPops = lazy(() => import("../crm/calling/ScreenPops"));
+const Workplace = lazy(() => import("../desk/workplace/Workplace"));
 const ViewBanner = lazy(() => import("../system/access/ViewBanner"));
 const FreezeBanner = lazy(() => import("../customers/standing/FreezeBanner"));
 /** A tenant's home page and billing page, which show the freeze themselves. */
@@ -75,6 +76,9 @@ function Layout() {
       <AppShell.Main id="content" className="shell-main" tabIndex={-1}>
         <Suspense>{session.viewed && <ViewBanner />}</Suspense>
         <Suspense>{needsBanner && tenant && <FreezeBanner tenant={tenant} />}</Suspense>
+        <Suspense>
+          {session.phone && session.tenant && <Workplace tenant={session.tenant} extension={session.phone.extension} />}
+        </Suspense>
         <Pages />
         <Suspense>{session.phone && session.tenant && <ScreenPops tenant={session.tenant} />}</Suspense>
       </AppShell.Main>

@@ -1,4 +1,4 @@
-import { Button } from "@mantine/core";
+import { Button, type ButtonProps } from "@mantine/core";
 import { Circle, Pause } from "lucide-react";
 import { ApiError, api, useMay } from "../../api";
 import { t } from "../../i18n";
@@ -6,7 +6,7 @@ import { useAction } from "../../kit";
 import { CALL, type LiveCall, pathOf } from "./actions";
 
 /** Starts or pauses the recording of a call between two parties, if its tenant has call recording. */
-export function RecordButton({ call }: { call: LiveCall }) {
+export function RecordButton({ call, ...button }: { call: LiveCall } & ButtonProps) {
   const may = useMay();
   const record = useAction(async (recording: boolean) => {
     const after = await api.put(`${CALL}/recording`, { path: pathOf(call), body: { recording } });
@@ -19,6 +19,7 @@ export function RecordButton({ call }: { call: LiveCall }) {
   return (
     <Button
       variant="default"
+      {...button}
       leftSection={<Icon size={16} />}
       aria-busy={record.isPending}
       onClick={() => record.run(!call.recording)}
