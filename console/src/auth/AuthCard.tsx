@@ -4,9 +4,9 @@ import type { ReactNode } from "react";
 import { LanguageSelect } from "../i18n/LanguageSelect";
 import { Brand } from "../shell/Brand";
 import { Theme } from "../shell/theme";
-import { useOffer } from "../signup/visitor";
+import { useHostBrand } from "../signup/visitor";
 
-/** The layout of the pages before login. It shows the brand of the host's sign-up page. */
+/** The layout of the pages before login. It shows the host's brand. */
 export function AuthCard({
   title,
   description,
@@ -16,8 +16,8 @@ export function AuthCard({
   description?: string;
   children: ReactNode;
 }) {
-  useDocumentTitle(title);
-  const brand = useOffer().data?.brand;
+  const brand = useHostBrand();
+  useDocumentTitle(brand?.name ? `${title} · ${brand.name}` : title);
   return (
     <Theme color={brand?.color}>
       <Center component="main" mih="100dvh" p="md">

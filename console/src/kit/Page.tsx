@@ -1,8 +1,9 @@
 import { Anchor, Breadcrumbs, Card, Group, Stack, Text, Title } from "@mantine/core";
 import { useDocumentTitle } from "@mantine/hooks";
 import { ChevronRight } from "lucide-react";
-import type { ReactNode } from "react";
+import { type ReactNode, useContext } from "react";
 import { Link } from "wouter";
+import { SessionContext } from "../api/session";
 import { t } from "../i18n";
 import { type HistoryOf, HistorySection } from "./HistorySection";
 import { FailedReads } from "./states";
@@ -26,7 +27,8 @@ const MAX_WIDTH = { narrow: 820, normal: 1280, full: undefined };
 
 export function Page(props: PageProps) {
   const { title, description, breadcrumbs, badge, actions, width = "normal", history, children } = props;
-  useDocumentTitle(title);
+  const brand = useContext(SessionContext)?.brand?.name;
+  useDocumentTitle(brand ? `${title} · ${brand}` : title);
   return (
     <Stack gap="lg" maw={MAX_WIDTH[width]} mx="auto">
       <div>

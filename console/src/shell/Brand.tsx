@@ -1,3 +1,4 @@
+import { useEffect } from "react";
 import { Link } from "wouter";
 import type { Session } from "../api";
 
@@ -11,12 +12,25 @@ const Mark = () => (
   </svg>
 );
 
+/** Puts the brand's icon, or else its logo, on the browser's tab. */
+export function useBrandIcon(brand?: Session["brand"]) {
+  const icon = brand?.icon || brand?.logo;
+  useEffect(() => {
+    for (const link of document.querySelectorAll<HTMLLinkElement>("link[rel$=icon]")) {
+      link.dataset.standard ??= link.href;
+      link.href = icon || link.dataset.standard;
+    }
+  }, [icon]);
+}
+
 /** The product's logo and name, or the reseller's. Pages outside the router set `reloads`. */
 export function Brand({ brand, reloads }: { brand?: Session["brand"]; reloads?: boolean }) {
+  useBrandIcon(brand);
+  const logo = brand?.logo || brand?.icon;
   const Home = reloads ? "a" : Link;
   return (
     <Home href="/" className="brand">
-      {brand?.logo ? <img src={brand.logo} alt="" /> : <Mark />}
+      {logo ? <img src={logo} alt="" /> : <Mark />}
       <span>{brand?.name || "Tandem"}</span>
     </Home>
   );

@@ -34,3 +34,10 @@ export function useAnswer<T>(path: string, input: { query?: object; body?: objec
 
 /** The offer of this host's sign-up page. It fails with 404 while sign-up is off. */
 export const useOffer = () => useAnswer<Offer>("/v1/signup");
+
+/** The brand of this host, or else that of the sign-up page which it offers. */
+export function useHostBrand(): Offer["brand"] {
+  const [own, offer] = [useAnswer<Schemas["Brand"]>("/v1/brand"), useOffer().data];
+  if (own.isPending) return undefined;
+  return own.data?.name ? own.data : offer?.brand;
+}
