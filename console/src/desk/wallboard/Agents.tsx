@@ -1,25 +1,18 @@
-import { Button, Group, Menu, Text } from "@mantine/core";
+import { Button, Group, Text } from "@mantine/core";
 import { Headphones } from "lucide-react";
 import type { ReactElement } from "react";
-import { type Schemas, api, useSession } from "../../api";
+import { type Schemas, ownExtension, useGet, useSession } from "../../api";
 import { t } from "../../i18n";
-import { SimpleTable, StatusBadge, type Tone, formatDuration, formatPercent, humanize, useAction } from "../../kit";
+import { SimpleTable, StatusBadge, formatDuration, formatPercent, humanize } from "../../kit";
 import { useNames } from "../../kit/names";
 import { May } from "../../kit/rights";
 import { useFeatureCodes } from "../../pbx/codes/useFeatureCodes";
 import { Timer } from "../../phone/Timer";
+import { agentState } from "../agentState";
 import { useTenantPhone } from "../useTenantPhone";
+import { StateButtons } from "../workplace/controls";
 
 type Agent = Schemas["AgentView"];
-
-const STATES: Record<string, { label: string; tone: Tone }> = {
-  idle: { label: t("Available"), tone: "good" },
-  offered: { label: t("Ringing"), tone: "warning" },
-  talking: { label: t("On a call"), tone: "bad" },
-  wrap_up: { label: t("Wrap-up"), tone: "info" },
-  paused: { label: t("Paused"), tone: "warning" },
-  away: { label: t("Offline"), tone: "neutral" },
-};
 
 function TwoLines({
   children,
@@ -39,7 +32,7 @@ function TwoLines({
 }
 
 function State({ agent: { state, reason, since } }: { agent: Agent }): ReactElement {
-  const { label, tone } = STATES[state] ?? { label: humanize(state), tone: "neutral" };
+  const { label, tone } = agentState(state);
   const detail = (
     <>
       {since && <Timer since={since} />} {reason && humanize(reason)}
@@ -52,39 +45,10 @@ function State({ agent: { state, reason, since } }: { agent: Agent }): ReactElem
   );
 }
 
-const PAUSE_REASONS = ["break", "lunch", "meeting", "training"];
-
-function PauseMenu({ onPause }: { onPause: (reason?: string) => void }): ReactElement {
-  return (
-    <Menu position="bottom-end">
-      <Menu.Target>
-        <Button size="xs" variant="default">
-          {t("Pause")}
-        </Button>
-      </Menu.Target>
-      <Menu.Dropdown>
-        {PAUSE_REASONS.map((reason) => (
-          <Menu.Item key={reason} onClick={() => onPause(reason)}>
-            {humanize(reason)}
-          </Menu.Item>
-        ))}
-        <Menu.Item onClick={() => onPause()}>{t("Without a reason")}</Menu.Item>
-      </Menu.Dropdown>
-    </Menu>
-  );
-}
-
-function Actions({ tenant, agent: { extension, state } }: { tenant: string; agent: Agent }): ReactElement {
+function Actions({ tenant, agent }: { tenant: string; agent: Agent }): ReactElement {
+  const { extension, state } = agent;
   const phone = useTenantPhone(tenant);
   const { role } = useSession();
-  const set = useAction((body: { state: Schemas["Wanted"]; reason?: string }) =>
-    api.put("/v1/tenants/{tenant}/agents/{extension}", { path: { tenant, extension }, body }),
-  );
-  const button = (label: string, next: Schemas["Wanted"]): ReactElement => (
-    <Button size="xs" variant="default" onClick={() => set.run({ state: next })}>
-      {label}
-    </Button>
-  );
   const code = useFeatureCodes(tenant).of("monitor");
   const canMonitor = phone && code && role !== "user" && state === "talking" && extension !== phone.extension;
   return (
@@ -100,12 +64,7 @@ function Actions({ tenant, agent: { extension, state } }: { tenant: string; agen
           {t("Monitor")}
         </Button>
       )}
-      {state === "away" && button(t("Log in"), "idle")}
-      {state === "paused" && button(t("Unpause"), "idle")}
-      {state !== "away" && state !== "paused" && (
-        <PauseMenu onPause={(reason) => set.run({ state: "paused", reason })} />
-      )}
-      {state !== "away" && button(t("Log out"), "away")}
+      <StateButtons tenant={tenant} agent={agent} />
     </Group>
   );
 }
@@ -118,11 +77,18 @@ interface Props {
 }
 
 export function Agents({ tenant, agents, today = {} }: Props): ReactElement {
-  const names = useNames();
+  const [names, session] = [useNames(), useSession()];
+  // A user cannot list the queues, and has their names from the workplace.
+  const path = { tenant, extension: ownExtension(session, tenant) ?? "" };
+  const own = useGet("/v1/tenants/{tenant}/agents/{extension}/workplace", { path, enabled: path.extension !== "" });
+  const queueText = (key: string, { state, logged_in }: Agent): string => {
+    const label = own.data?.queues.find(({ name }) => name === key)?.display_name ?? names("queue", key);
+    return state === "away" || logged_in.includes(key) ? label : `${label} (${t("logged out")})`;
+  };
   const figure = { align: "right", secondary: true } as const;
-  const name = ({ name, extension, queues }: Agent): ReactElement => (
-    <TwoLines detail={`${extension} · ${queues.map((key) => names("queue", key)).join(", ")}`}>
-      {name || extension}
+  const name = (agent: Agent): ReactElement => (
+    <TwoLines detail={`${agent.extension} · ${agent.queues.map((key) => queueText(key, agent)).join(", ")}`}>
+      {agent.name || agent.extension}
     </TwoLines>
   );
   return (

@@ -1,14 +1,18 @@
 import { Button, SegmentedControl } from "@mantine/core";
 import { Headset } from "lucide-react";
-import type { ReactElement } from "react";
+import { type ReactElement, Suspense, lazy } from "react";
 import { Link } from "wouter";
 import { useAll, useGet, useMay, useMayAdminister, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { EmptyState, Loaded, Page, Section, tenantPath, useUrlState } from "../../kit";
+import { May } from "../../kit/rights";
 import { Agents } from "./Agents";
 import { MonitorBar } from "./MonitorBar";
 import { PERIODS } from "./QueueChart";
 import { QueueSection } from "./QueueSection";
+
+const DisplayLinks = lazy(() => import("../display/DisplayLinks"));
+const DisplayMode = lazy(() => import("../display/DisplayMode"));
 
 const POLL_MS = 2_000;
 
@@ -44,8 +48,20 @@ export default function WallboardPage(): ReactElement {
   const agents = useAll("/v1/tenants/{tenant}/agents", { path, every: POLL_MS });
   const queues = useAll("/v1/tenants/{tenant}/queues", { path, enabled: seesQueues }).data ?? [];
   const today = useGet("/v1/tenants/{tenant}/agents/figures", { path }).data;
-  const periods = (
-    <SegmentedControl aria-label={t("Chart period")} data={PERIODS} value={period} onChange={setPeriod} />
+  const board = useGet("/v1/tenants/{tenant}/wallboard", { path, enabled: seesQueues, every: POLL_MS }).data;
+  const [view, setView] = useUrlState("view");
+  const actions = (
+    <>
+      <SegmentedControl aria-label={t("Chart period")} data={PERIODS} value={period} onChange={setPeriod} />
+      <May to="POST /v1/tenants/{tenant}/display-links">
+        <Button variant="default" onClick={() => setView("links")}>
+          {t("Display links")}
+        </Button>
+      </May>
+      <Button variant="default" onClick={() => setView("display")}>
+        {t("Display mode")}
+      </Button>
+    </>
   );
   return (
     <Page
@@ -55,13 +71,19 @@ export default function WallboardPage(): ReactElement {
           ? t("The live state of your queues and agents.")
           : t("Your state as a queue agent, and your calls today.")
       }
-      actions={queues.length > 0 && periods}
+      actions={queues.length > 0 && actions}
     >
       <Loaded query={agents}>
         {(agents) => (
           <>
             {queues.map(({ name = "" }) => (
-              <QueueSection key={name} {...{ tenant, name, agents }} figures={today?.queues} days={Number(period)} />
+              <QueueSection
+                key={name}
+                {...{ tenant, name, agents }}
+                figures={today?.queues}
+                days={Number(period)}
+                alerts={board?.queues.find((queue) => queue.name === name)?.alerts}
+              />
             ))}
             <MonitorBar tenant={tenant} agents={agents} />
             {agents.length === 0 ? (
@@ -74,6 +96,10 @@ export default function WallboardPage(): ReactElement {
           </>
         )}
       </Loaded>
+      <Suspense>
+        {view === "links" && <DisplayLinks onClose={() => setView(null)} />}
+        {view === "display" && <DisplayMode onClose={() => setView(null)} />}
+      </Suspense>
     </Page>
   );
 }
