@@ -1,23 +1,17 @@
 import { NumberInput, TagsInput } from "@mantine/core";
 import { useAll, useTenant } from "../../api";
+import { agentState } from "../../desk/agentState";
 import { t } from "../../i18n";
-import { MultiPicker, Section, SimpleTable, StatusBadge, type Tone, useField } from "../../kit";
+import { MultiPicker, Section, SimpleTable, StatusBadge, useField } from "../../kit";
 import { useExtensionLabel } from "../useExtensionLabel";
+import { AddMany } from "./AddMany";
 import type { AgentRow } from "./queue";
-
-const STATES: Record<string, [string, Tone]> = {
-  idle: [t("Available"), "good"],
-  offered: [t("Ringing"), "warning"],
-  talking: [t("On a call"), "bad"],
-  wrap_up: [t("Wrap-up"), "info"],
-  paused: [t("Paused"), "warning"],
-  away: [t("Offline"), "neutral"],
-};
 
 export function Agents() {
   const { value: agents = [], error, onChange } = useField<AgentRow[]>("agents", { label: t("Agents") });
   const states = useAll("/v1/tenants/{tenant}/agents", { path: { tenant: useTenant() } }).data;
   const labelOf = useExtensionLabel();
+  const present = agents.map(({ extension }) => extension);
   const choose = (numbers: string[] = []) =>
     onChange(
       numbers.map(
@@ -27,8 +21,8 @@ export function Agents() {
   const change = (agent: AgentRow, changes: Partial<AgentRow>) =>
     onChange(agents.map((one) => (one === agent ? { ...one, ...changes } : one)));
   const status = ({ extension }: AgentRow) => {
-    const [label, tone] = STATES[states?.find((one) => one.extension === extension)?.state ?? ""] ?? [];
-    return label && <StatusBadge tone={tone}>{label}</StatusBadge>;
+    const state = states?.find((one) => one.extension === extension)?.state;
+    return state && <StatusBadge tone={agentState(state).tone}>{agentState(state).label}</StatusBadge>;
   };
   const tier = (agent: AgentRow) => (
     <NumberInput
@@ -63,9 +57,10 @@ export function Agents() {
         label={t("Agents")}
         placeholder={t("Add an extension")}
         error={error}
-        value={agents.map(({ extension }) => extension)}
+        value={present}
         onChange={choose}
       />
+      <AddMany present={present} onAdd={(added) => choose([...present, ...added])} />
       {agents.length > 0 && (
         <SimpleTable
           label={t("Tiers and skills")}

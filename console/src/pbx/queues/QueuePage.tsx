@@ -13,6 +13,7 @@ import { RoutedForm, RoutedPage, useRoutedForm, useSavedName } from "../routing/
 import { Agents } from "./Agents";
 import { Destinations, destinationErrors, destinationsBody, toBranches } from "./Destinations";
 import { QUEUE, type Queue, STRATEGIES, fromRow, skillsError, toRow } from "./queue";
+import { WorkplaceFields, workplaceBody } from "./WorkplaceFields";
 
 const BLANK: Queue = {
   strategy: "longest_idle",
@@ -56,6 +57,7 @@ function QueueForm({ queue }: { queue: Queue }) {
       ...values,
       ...labelBody(values, queue),
       ...destinationsBody(values, queue, rules),
+      ...workplaceBody(values, queue),
       message: values.message ?? (queue.message && ""),
       pause_after_misses: values.pause_after_misses ?? (queue.pause_after_misses && 0),
       priority: values.priority ?? 0,
@@ -113,6 +115,7 @@ function QueueForm({ queue }: { queue: Queue }) {
       </Section>
       <Destinations values={form.values} saved={saved} />
       <CallLabelSection />
+      <WorkplaceFields />
       <Section title={t("Supervision")}>
         <RecordSwitch label={t("Record calls")} />
         <SwitchField
