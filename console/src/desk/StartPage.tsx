@@ -11,6 +11,7 @@ import { Loaded, Page, Section, TextLink, tenantPath } from "../kit";
 import { forwardText } from "../pbx/extensions/findings";
 import { usePhone } from "../phone";
 import { Entry } from "../phone/History";
+import { MobileCallForm } from "../phone/MobileCall";
 import { openPanel } from "../phone/store";
 import { DoNotDisturb } from "./CallHandlingForm";
 import { CALL_HANDLING, type ExtensionRef } from "./handling/save";
@@ -91,6 +92,7 @@ export default function StartPage() {
           </Button>
         </Group>
       )}
+      <MobileCallForm />
       <Status {...path} />
       <RecentCalls {...path} />
     </Page>

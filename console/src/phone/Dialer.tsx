@@ -3,6 +3,7 @@ import { Delete, Phone, RotateCcw } from "lucide-react";
 import { type FormEvent, type ReactElement, useState } from "react";
 import { t } from "../i18n";
 import { Keypad } from "./Keypad";
+import { MobileCallButton } from "./MobileCall";
 import { CALL_COLOR } from "./status";
 import { lastDialled } from "./storage";
 import { send } from "./store";
@@ -52,6 +53,7 @@ export function Dialer({ uri }: { uri: string }): ReactElement {
           {t("Call|verb")}
         </Button>
       </Group>
+      <MobileCallButton number={number} />
     </Stack>
   );
 }
