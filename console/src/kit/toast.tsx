@@ -1,10 +1,11 @@
-import { Notification, Portal } from "@mantine/core";
+import { Button, Notification, Portal } from "@mantine/core";
 import { useSyncExternalStore } from "react";
 import { errorText } from "../api/error";
 import { t } from "../i18n";
 
 const KINDS = {
   success: { color: "teal", visibleMs: 4_000 },
+  undoable: { color: "teal", visibleMs: 15_000 },
   info: { color: "brand", visibleMs: 6_000 },
   warning: { color: "yellow", visibleMs: 12_000 },
   error: { color: "red", visibleMs: 12_000 },
@@ -16,6 +17,7 @@ interface Toast {
   message: string;
   /** A toast replaces an earlier one with the same topic. */
   topic: string;
+  undo?: () => Promise<unknown>;
 }
 
 let toasts: Toast[] = [];
@@ -34,14 +36,15 @@ function subscribe(listener: () => void) {
 
 const dismiss = (id: number) => update(toasts.filter((other) => other.id !== id));
 
-function show(kind: Toast["kind"], message: string, topic = message) {
+function show(kind: Toast["kind"], message: string, topic = message, undo?: Toast["undo"]) {
   const id = ++lastId;
-  update([...toasts.filter((other) => other.topic !== topic).slice(-2), { id, kind, message, topic }]);
+  update([...toasts.filter((other) => other.topic !== topic).slice(-2), { id, kind, message, topic, undo }]);
   setTimeout(() => dismiss(id), KINDS[kind].visibleMs);
 }
 
 export const toast = {
   success: (message: string) => show("success", message),
+  undoable: (message: string, undo: Toast["undo"]) => show("undoable", message, message, undo),
   info: (message: string, topic?: string) => show("info", message, topic),
   warning: (message: string) => show("warning", message),
   error: (error: unknown) => show("error", errorText(error)),
@@ -52,7 +55,7 @@ export function Toasts() {
   return (
     <Portal>
       <section className="toasts" aria-label={t("Notifications")} aria-live="polite">
-        {visible.map(({ id, kind, message }) => (
+        {visible.map(({ id, kind, message, undo }) => (
           <Notification
             key={id}
             withBorder
@@ -62,6 +65,19 @@ export function Toasts() {
             onClose={() => dismiss(id)}
           >
             {message}
+            {undo && (
+              <Button
+                size="compact-sm"
+                variant="light"
+                ml="sm"
+                onClick={() => {
+                  dismiss(id);
+                  undo().catch(toast.error);
+                }}
+              >
+                {t("Undo")}
+              </Button>
+            )}
           </Notification>
         ))}
       </section>

@@ -15,13 +15,14 @@ export interface Actions {
 /** Gets the IDs of the entries that have left the trash. */
 type OnGone = (ids: number[]) => void;
 
-export const typeOf = (entry: Entry) => apiWord(entry.kind);
+export const typeOf = (entry: Entry) => (entry.kind === "message" ? t("voicemail or fax") : apiWord(entry.kind));
 
 /** People know these by their number or address, so it stays beside the name. */
 const KNOWN_BY_KEY = ["extension", "mailbox", "user"];
 
 export function labelOf({ kind, key, display_name }: Pick<Entry, "kind" | "key" | "display_name">): string {
   if (!display_name) return kind === "number" ? formatPhone(key) : kind === "device" ? formatMac(key) : key;
+  if (kind === "message") return display_name.replace(/\+\d+/, formatPhone);
   return KNOWN_BY_KEY.includes(kind) ? `${key} (${display_name})` : display_name;
 }
 

@@ -1,4 +1,5 @@
 import { type Schemas, expect } from "../fixtures.ts";
+import { shot } from "../support/shot.ts";
 import { test } from "../support/softphone.ts";
 
 test("a user sets DND, forwarding, a speed dial and a wake-up call", async ({ page, api, makeTenant, logIn }) => {
@@ -38,7 +39,7 @@ test("a user sets DND, forwarding, a speed dial and a wake-up call", async ({ pa
   await expect.poll(scheduled).toEqual([]);
 });
 
-test("a user plays, returns, downloads and deletes a voicemail", async ({ office, api }) => {
+test("a user plays, returns, downloads and deletes a voicemail, and undoes that", async ({ office, api }) => {
   const [ann, ben] = await Promise.all([office.phoneOf("101"), office.phoneOf("102")]);
   const url = `/v1/tenants/${office.tenant}/messages`;
   const messages = async () => (await api.get<Schemas["List_MessageView"]>(url)).items;
@@ -70,6 +71,9 @@ test("a user plays, returns, downloads and deletes a voicemail", async ({ office
   await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
   await expect(page.getByText("No messages")).toBeVisible();
   expect(await messages()).toEqual([]);
+  await shot(page, "undo");
+  await page.getByRole("button", { name: "Undo" }).click();
+  await expect(row).toBeVisible();
 });
 
 test("a receptionist finds a colleague, and drags a call to that colleague", async ({ office }) => {
@@ -113,7 +117,7 @@ test("a supervisor watches a queue, and monitors, whispers and barges", async ({
   ]);
   const { page } = ann;
   const agent = page.getByRole("row", { name: "Ben" });
-  await ben.page.getByRole("button", { name: "Pause" }).click();
+  await ben.page.getByRole("row", { name: "Ben" }).getByRole("button", { name: "Pause" }).click();
   await ben.page.getByRole("menuitem", { name: "Lunch" }).click();
   await expect(agent).toContainText(/Paused.*Lunch/);
   await cy.dial("600");

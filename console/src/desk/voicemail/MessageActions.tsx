@@ -1,10 +1,11 @@
 import { ActionIcon, Menu } from "@mantine/core";
-import { Check, Download, Ellipsis, Forward, Phone, Trash2 } from "lucide-react";
+import { Check, Download, Ellipsis, Forward, Phone, Smartphone, Trash2 } from "lucide-react";
 import { type ReactElement, useState } from "react";
 import { api, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { ConfirmDialog, useAction } from "../../kit";
+import { ConfirmDialog, toast, useAction } from "../../kit";
 import { isDialable } from "../../phone";
+import { useMobileCall } from "../../phone/MobileCall";
 import { useTenantPhone } from "../useTenantPhone";
 import { ForwardDialog } from "./ForwardDialog";
 import { type Message, describe, downloadMessage, isFax, markHeard } from "./message";
@@ -16,6 +17,13 @@ export function MessageActions({ message }: { message: Message }): ReactElement 
   const [isForwarding, setForwarding] = useState(false);
   const heard = useAction(() => markHeard(tenant, message));
   const download = useAction(() => downloadMessage(tenant, message));
+  const mobile = useMobileCall();
+  const path = { tenant, id: message.id };
+  const restore = () => api.post("/v1/tenants/{tenant}/messages/{id}/restore", { path });
+  const remove = async () => {
+    await api.delete("/v1/tenants/{tenant}/messages/{id}", { path });
+    toast.undoable(t("Message deleted"), restore);
+  };
   const canCallBack = phone && isDialable(message.from) && !isFax(message);
   return (
     <>
@@ -33,6 +41,11 @@ export function MessageActions({ message }: { message: Message }): ReactElement 
           {canCallBack && (
             <Menu.Item leftSection={<Phone size={15} />} onClick={() => phone.dial(message.from)}>
               {t("Call back")}
+            </Menu.Item>
+          )}
+          {canCallBack && mobile && /^\+?\d+$/.test(message.from) && (
+            <Menu.Item leftSection={<Smartphone size={15} />} onClick={() => mobile.dial(message.from)}>
+              {t("Call from my mobile")}
             </Menu.Item>
           )}
           {!message.heard && (
@@ -56,9 +69,8 @@ export function MessageActions({ message }: { message: Message }): ReactElement 
         opened={isDeleting}
         onClose={() => setDeleting(false)}
         title={t("Delete the {message}?", { message: describe(message) })}
-        message={t("This cannot be undone.")}
-        success={t("Message deleted")}
-        onConfirm={() => api.delete("/v1/tenants/{tenant}/messages/{id}", { path: { tenant, id: message.id } })}
+        message={t("It goes to the trash, if that has room. An administrator can restore it from there.")}
+        onConfirm={remove}
       />
     </>
   );
