@@ -35,7 +35,7 @@ const SCHEMAS: Record<string, string> = verbatim({
 /** Fields whose values are words of the API. */
 const CHOICES = ["allow", "record", "strategy"];
 
-const kindText = (kind: string) => KINDS[kind] ?? humanize(kind);
+export const kindText = (kind: string) => KINDS[kind] ?? humanize(kind);
 
 export const itemText = (field: Field) => `${kindText(field.kind)} ${labelOf(field)}`;
 

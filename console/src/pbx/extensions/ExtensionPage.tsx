@@ -6,6 +6,7 @@ import { CallHandlingForm } from "../../desk/CallHandlingForm";
 import { t } from "../../i18n";
 import { Loaded, Loading, Page, PageTabs, tenantPath, useParam } from "../../kit";
 import { DeleteButton } from "../DeleteButton";
+import { RemoveButton } from "../people/RemoveButton";
 import { EXTENSION, RegistrationBadge } from "./extension";
 import { ExtensionSettings } from "./ExtensionSettings";
 
@@ -24,6 +25,7 @@ export default function ExtensionPage() {
   const seesHandling = isLimited ? may("GET /v1/tenants/{tenant}/reach/{extension}") && role !== "supervisor" : mayEdit;
   const actions = (
     <>
+      {!query.data?.pbx && <RemoveButton number={number} />}
       {mayEdit && (
         <DeleteButton
           what={t("extension {number}", { number })}

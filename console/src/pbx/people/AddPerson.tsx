@@ -7,7 +7,8 @@ import { type Schemas, api, useTenant } from "../../api";
 import { DidField, LocationField } from "../../emergency/fields";
 import { t } from "../../i18n";
 import { FieldRow, FormDialog, ROLE_LABELS, SelectField, SwitchField, TextField } from "../../kit";
-import { tenantPath, useForm } from "../../kit";
+import { MultiPickerField, tenantPath, useForm } from "../../kit";
+import { PhoneField } from "../../kit/form/PhoneField";
 import { Quote } from "../../shop/Quote";
 import { useFreeNumber } from "../extensions/NewExtension";
 import { digitsError, toNumber } from "../names";
@@ -22,7 +23,11 @@ function Details({ onAdded, onClose }: { onAdded: (person: Added) => void; onClo
   const form = useForm<Values, Added>({
     initial: { extension: useFreeNumber(), role: "user", welcomes: true },
     draft: `people/${tenant}/new`,
-    validate: ({ extension }) => ({ extension: digitsError(extension) }),
+    validate: ({ extension, mobile }) => ({
+      extension: digitsError(extension),
+      // The server would add the person without it.
+      mobile: !!mobile && !/^\+\d{6,15}$/.test(mobile) && t("Enter the whole number, with + and its country code."),
+    }),
     onSubmit: ({ welcomes, extension, ...person }) =>
       api.post("/v1/tenants/{tenant}/people", {
         path: { tenant },
@@ -50,6 +55,9 @@ function Details({ onAdded, onClose }: { onAdded: (person: Added) => void; onClo
         <LanguageField />
         <DidField name="did" label={t("Direct number")} placeholder={t("None")} />
         <LocationField placeholder={t("The default location")} />
+        <MultiPickerField name="groups" kind="ringGroup" label={t("Ring groups")} />
+        <MultiPickerField name="queues" kind="queue" label={t("Queues")} />
+        <PhoneField name="mobile" label={t("Mobile number")} placeholder={t("None")} />
       </FieldRow>
       <SwitchField name="welcomes" label={t("Send a welcome e-mail")} />
       <Divider label={t("Desk phone")} labelPosition="left" />

@@ -27,6 +27,10 @@ const FIELDS = {
   model: t("Model"),
   did: t("Direct number"),
   location: t("Location"),
+  mobile: t("Mobile number"),
+  role: t("Role"),
+  groups: t("Ring groups"),
+  queues: t("Queues"),
 };
 
 function send(tenant: string, values: Values, isPreview: boolean): Promise<Report> {
@@ -40,7 +44,10 @@ function ListFile({ onChange }: { onChange: (file: File | null) => void }): Reac
   return (
     <FileInput
       label={t("List of people")}
-      description={t("CSV or XLSX with extension and name, and optionally e-mail, MAC, model, DID and location.")}
+      description={t(
+        "CSV or XLSX with extension and name, and optionally e-mail, MAC, model, direct number, location, mobile, " +
+          "role, groups and queues.",
+      )}
       placeholder={t("Choose a file")}
       leftSection={<Upload size={15} />}
       accept={TABLE_FILES}
