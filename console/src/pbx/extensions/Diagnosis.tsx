@@ -6,6 +6,7 @@ import ChangeTable from "../../changes/ChangeTable";
 import { t } from "../../i18n";
 import { DataTable, Loaded, Section, StatusBadge, tenantPath } from "../../kit";
 import { May } from "../../kit/rights";
+import { EndedRegistration } from "./EndedRegistration";
 import type { Extension } from "./extension";
 import { type Finding, useFindings } from "./findings";
 import { Registrations } from "./Registrations";
@@ -64,6 +65,7 @@ export default function Diagnosis({ extension }: { extension: Extension }) {
         <Loaded query={useFindings(extension)}>{(findings) => <Findings findings={findings} />}</Loaded>
       </Section>
       {!!extension.registrations && <Registrations number={number} />}
+      <EndedRegistration number={number} />
       <May to="GET /v1/tenants/{tenant}/changes">
         <Section title={t("Recent changes")}>
           <ChangeTable of={{ kind: "extension", key: number }} pageSize={RECENT} />

@@ -47,11 +47,14 @@ function ofRefusal({ why, advice, from, last }: Schemas["RefusedView"]): Finding
   return { text: t("A phone at {from} was refused on {time}. {reason}", { from, time: formatDateTime(last), reason }) };
 }
 
-function ofAgent({ state, reason, queues: keys }: Schemas["AgentView"], names: Names): Finding | false {
-  const queues = keys.map((key) => names("queue", key)).join(", ");
-  if (state === "away") return { text: t("Logged out or offline in these queues: {queues}.", { queues }) };
+function ofAgent({ state, reason, queues, logged_in }: Schemas["AgentView"], names: Names): Findings {
+  const list = (keys: string[]) => keys.map((key) => names("queue", key)).join(", ");
+  const left = queues.filter((key) => state === "away" || !logged_in.includes(key));
   const why = reason ? ` (${humanize(reason)})` : "";
-  return state === "paused" && { text: t("Paused in these queues: {queues}.", { queues: queues + why }) };
+  return [
+    left.length > 0 && { text: t("Logged out or offline in these queues: {queues}.", { queues: list(left) }) },
+    state === "paused" && { text: t("Paused in these queues: {queues}.", { queues: list(logged_in) + why }) },
+  ];
 }
 
 /** A query's state. It has data only when all reads have, so that a failed read never looks like "no findings". */
@@ -78,7 +81,7 @@ export function useFindings(extension: Extension) {
       ({ logged_in, display_name: name }) =>
         !logged_in && { text: t("Logged out of the ring group {name}.", { name }) },
     ),
-    ...agents.data.map((agent) => ofAgent(agent, names)),
+    ...agents.data.flatMap((agent) => ofAgent(agent, names)),
   ];
   return { ...state, data: findings.filter((finding) => finding !== false) };
 }
