@@ -19,9 +19,9 @@ export const monthOf = ({ from, until }: Pick<Invoice, "from" | "until">) =>
     year: "numeric",
   });
 
-const title = ({ number, kind, corrects, fault }: Invoice) => (
+const title = ({ tenant, number, kind, corrects, fault }: Invoice) => (
   <>
-    {number}
+    <TextLink href={tenantPath(tenant, "invoices", number)}>{number}</TextLink>
     <Detail>{corrects && t("Credit note for {corrects}", { corrects })}</Detail>
     <Detail>{kind === "credit_note" && !corrects && t("Credit note")}</Detail>
     <Detail>{fault && t("This invoice is wrong: {fault}", { fault })}</Detail>

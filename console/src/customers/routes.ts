@@ -4,6 +4,11 @@ import type { PageRoute } from "../shell/route";
 
 export const routes: PageRoute[] = [
   {
+    path: "/t/:tenant/invoices/:number",
+    needs: "GET /v1/tenants/{tenant}/invoices/{number}",
+    load: () => import("./invoice/InvoicePage"),
+  },
+  {
     path: "/customers",
     needs: "GET /v1/accounts",
     load: () => import("./CustomerList"),

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { Locator, Page } from "@playwright/test";
 import { type Schemas, TANDEM_URL, choose, expect, openPage, phoneText, test, unique } from "../fixtures";
 import { api } from "../support/cluster.ts";
+import { inspect } from "../support/shot.ts";
 
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
 const press = (scope: Page | Locator, name: string) => scope.getByRole("button", { name, exact: true }).click();
@@ -372,4 +373,18 @@ test("a frozen tenant gets no Save, but can change a password", async ({ page, a
   await expect(save).toHaveCount(0);
   await page.goto(new URL("/account", page.url()).href);
   await expect(page.getByRole("button", { name: "Change password" })).toBeEnabled();
+});
+
+test("support finds the calls of an invoice line", async ({ page, logIn }) => {
+  await logIn("support", { path: "/t/acme?tab=invoices" });
+  await page.getByRole("table", { name: "Invoices" }).getByRole("link").last().click();
+  const line = page.getByRole("row", { name: "View calls" }).first();
+  const quantity = await line.getByRole("cell").nth(1).innerText();
+  await line.getByRole("button").click();
+  await expect(page.getByText(new RegExp(`^${quantity} calls?, the most expensive first`))).toBeVisible();
+  await inspect(page, "invoice");
+  const call = page.getByRole("table", { name: "Calls" }).getByRole("row").nth(1);
+  const dialled = await call.getByRole("cell").nth(2).innerText();
+  await call.getByRole("link").click();
+  await expect(page.getByRole("heading", { level: 1 })).toContainText(dialled);
 });
