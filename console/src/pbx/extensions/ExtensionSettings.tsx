@@ -16,10 +16,12 @@ import {
   useForm,
 } from "../../kit";
 import { formatPhone } from "../../kit";
+import { PhoneField } from "../../kit/form/PhoneField";
 import { AdminFields } from "../../kit/rights";
 import { useFeatureCodes } from "../codes/useFeatureCodes";
 import { DtmfTonesSwitch } from "../DtmfTonesSwitch";
 import { AccessFields } from "../mailboxes/AccessFields";
+import { ProbationNote } from "../mailboxes/ProbationNote";
 import { toNumber } from "../names";
 import { isDid } from "../routing/destination";
 import { useNumbers } from "../routing/numbers";
@@ -35,7 +37,7 @@ function CallerId() {
     .map(({ number = "" }) => number)
     .filter(isDid)
     .map(formatPhone);
-  const description = t("Defaults to the extension's own DID, or else to the main number.");
+  const description = t("Defaults to the extension's own phone number, or else to the main number.");
   return (
     <Autocomplete {...{ label, description, value }} {...field} placeholder={t("Default")} limit={50} data={dids} />
   );
@@ -66,6 +68,7 @@ function Voicemail() {
         description={t("Receives the extension's voicemail and faxes.")}
       />
       <TagsField name="voicemail.emails" label={t("More addresses for voicemail")} placeholder={t("Add an address")} />
+      <ProbationNote />
       <AccessFields within="voicemail." />
     </Section>
   );
@@ -123,7 +126,7 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
   });
   return (
     <>
-      <NumbersSection to={{ extension: path.key }} empty={t("No DID routes directly to this extension.")} />
+      <NumbersSection to={{ extension: path.key }} empty={t("No phone number routes directly to this extension.")} />
       <Form form={form} readOnly={!useMay()(`PUT ${EXTENSION}`)}>
         <Section title={t("General")}>
           <TextField name="name" label={t("Display name")} />
@@ -139,9 +142,8 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
             />
           </FieldRow>
           <AdminFields>
-            <TextField
+            <PhoneField
               name="mobile"
-              type="tel"
               label={t("Mobile number")}
               description={t("The user moves a live call there with *40. The extension pays for that call.")}
               placeholder={t("None")}

@@ -12,6 +12,7 @@ import { NumbersSection } from "../routing/NumbersSection";
 import { AccessFields } from "./AccessFields";
 import { Greetings } from "./Greetings";
 import { MAILBOX, type SharedMailbox, labelOf } from "./mailbox";
+import { ProbationNote } from "./ProbationNote";
 
 const BLANK: SharedMailbox = {};
 
@@ -52,6 +53,7 @@ function MailboxForm({ mailbox }: { mailbox: SharedMailbox }): ReactElement {
           description={t("Each address gets every message.")}
           placeholder={t("Add an address")}
         />
+        <ProbationNote />
       </Section>
       <Section title={t("Access")}>
         <SecretField
@@ -76,7 +78,7 @@ function Saved({ mailbox, number }: { mailbox: SharedMailbox; number: string }):
           {t("The PIN is refused for up to 30 minutes. A new PIN ends the lockout.")}
         </Alert>
       )}
-      <NumbersSection to={{ mailbox: number }} empty={t("No DID routes directly to this mailbox.")} />
+      <NumbersSection to={{ mailbox: number }} empty={t("No phone number routes directly to this mailbox.")} />
       {mayEdit && <Greetings mailbox={number} />}
       <MailboxForm mailbox={mailbox} />
     </>
