@@ -5,6 +5,7 @@ import { useState } from "react";
 import { ApiError, errorText } from "../api";
 import { language, rich, t } from "../i18n";
 import { Form, type FormErrors, toast, useAction, useForm } from "../kit";
+import { COUNTRY_CODES } from "../kit/form/countryCodes";
 import { DetailsFields } from "./DetailsFields";
 import { Frame, type Step, stepsOf } from "./Frame";
 import { NumberField } from "./NumberField";
@@ -53,7 +54,8 @@ function Sent({ values, onBack }: { values: SignupRequest; onBack: () => void })
 export function Wizard({ offer }: { offer: Offer }) {
   const steps = stepsOf(offer.plans);
   const [step, setStep] = useState(steps[0] ?? "number");
-  const [initial, setInitial] = useState<SignupRequest>({ plan: offer.plans[0]?.name });
+  const address = { country: COUNTRY_CODES[offer.calling_code]?.[0] };
+  const [initial, setInitial] = useState<SignupRequest>({ plan: offer.plans[0]?.name, address });
   const go = (distance: number) => setStep(steps[steps.indexOf(step) + distance] ?? step);
 
   const submit = async (values: SignupRequest) => {

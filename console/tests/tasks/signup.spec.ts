@@ -6,7 +6,7 @@ import { mkdir, readFile, readdir } from "node:fs/promises";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { TANDEM_URL, test as base, choose, expect, unique } from "../fixtures";
+import { TANDEM_URL, test as base, expect, unique } from "../fixtures";
 import { LOOPBACK, freePort, startSipp } from "./sipp";
 
 const MAIL_SERVER = fileURLToPath(new URL("../../../tests/data/mail_server.py", import.meta.url));
@@ -83,7 +83,7 @@ test("a company goes from /signup to a ringing phone", async ({ page, mails, cal
   await fill("Legal name", company);
   await fill("Street", "2 Main Street");
   await fill("City", "London");
-  await choose(page, "Country", "United Kingdom");
+  await expect(page.getByRole("combobox", { name: "Country" })).toHaveValue("United Kingdom");
   await press("Send confirmation link");
   await expect(page.getByRole("heading", { name: "Check your e-mail" })).toBeVisible();
 
