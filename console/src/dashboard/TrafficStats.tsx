@@ -42,7 +42,11 @@ export function TrafficStats({ rows, sales, isUsage, outcomes }: Props) {
         hint={t("{answered} answered", { answered: formatNumber(counted("answered") ?? total.answered) })}
       />
       {!outcomes && <Stat label="ASR" value={formatPercent(total.asr)} hint={t("Answer-seizure ratio")} />}
-      <Stat label={t("Minutes")} value={formatNumber(total.minutes, 0)} hint={`ACD ${formatDuration(total.acd)}`} />
+      <Stat
+        label={t("Minutes")}
+        value={formatNumber(total.minutes, 0)}
+        hint={`${isUsage ? t("Average talk time") : "ACD"} ${formatDuration(total.acd)}`}
+      />
       <Stat
         label={isUsage ? t("Charges") : revenueLabel}
         value={<Amounts amounts={withSales(total.revenue, sales)} />}

@@ -55,8 +55,12 @@ function Defaults({ view: { main_number, default_location, presented_number } }:
           <DidField
             name="main_number"
             label={t("Main number")}
-            description={t("The caller ID of extensions that have neither a caller ID nor a DID of their own.")}
-            placeholder={presented_number ? t("The oldest DID{oldest}", { oldest }) : t("There is no DID")}
+            description={t(
+              "The caller ID of extensions that have neither a caller ID nor a phone number of their own.",
+            )}
+            placeholder={
+              presented_number ? t("The oldest phone number{oldest}", { oldest }) : t("There is no phone number")
+            }
           />
           <PickerField
             name="default_location"

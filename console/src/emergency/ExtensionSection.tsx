@@ -38,7 +38,7 @@ export function EmergencySection({ saved }: { saved: Schemas["Extension"] }) {
       />
       <DescriptionList
         items={[
-          { label: t("Presented number"), value: callback ? formatPhone(callback) : missing(t("No DID")) },
+          { label: t("Presented number"), value: callback ? formatPhone(callback) : missing(t("No phone number")) },
           { label: t("Address"), value: fullAddress(address) || missing(t("No address")) },
           !!location && { label: t("Location in use"), value: rule ? `${place} (${rule})` : place },
         ]}

@@ -40,7 +40,9 @@ function Fields({ form, isNew }: { form: FormState<LocationValues>; isNew: boole
         <DidField
           name="callback"
           label={t("Callback number")}
-          description={t("Emergency calls present this DID. For an hour, it then also rings the phone that called.")}
+          description={t(
+            "Emergency calls present this phone number. For an hour, it then also rings the phone that called.",
+          )}
           required
         />
       </FieldRow>
@@ -108,7 +110,7 @@ export function Locations() {
       save={save}
       remove={(key) => api.delete(LOCATION, { path: { tenant, key } }).catch(explainInUse)}
       removal={t("Phones in its networks then use their extension's location, or the default.")}
-      absence={t("Add each office or floor that has phones. A location needs a DID as its callback number.")}
+      absence={t("Add each office or floor that has phones. A location needs a phone number as its callback number.")}
     />
   );
 }

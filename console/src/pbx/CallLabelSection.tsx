@@ -39,7 +39,7 @@ export function CallLabelSection() {
         />
         <Autocomplete
           {...{ label, error }}
-          description={t("The Alert-Info value by which your phones select a ring tone.")}
+          description={t("The ring tone's name, as your phones' manual gives it.")}
           data={TONES}
           value={value ?? ""}
           onChange={(next) => onChange(next || undefined)}

@@ -54,7 +54,7 @@ export default function SmsLog() {
   return (
     <Page
       title="SMS"
-      description={t("The messages to and from all of your DIDs. A failed message is free.")}
+      description={t("The messages to and from all of your phone numbers. A failed message is free.")}
       actions={
         <>
           <Button component={Link} href={tenantPath(path.tenant, "sms", "opt-outs")} variant="default">

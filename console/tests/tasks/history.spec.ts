@@ -32,7 +32,7 @@ test("a missed call to a ring group is one row, with its legs and its timeline",
   await expect(page.getByRole("table", { name: "Legs" }).getByRole("row", { name: /Ben|Cy/ })).toHaveCount(2);
   const timeline = page.getByRole("region", { name: "Timeline" });
   await expect(timeline).toContainText("Tried Cy (103): Phone not registered");
-  await expect(timeline).toContainText(/Schedule “hours”: (open|closed)/);
+  await expect(timeline).toContainText(/Business hours: (open|closed)/);
   await settled(page);
   expect(await pageFaults(page)).toEqual([]);
 });

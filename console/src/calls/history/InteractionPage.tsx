@@ -10,7 +10,7 @@ import { BlockButton } from "../../pbx/blocklist/BlockButton";
 import { Recordings } from "../call/CallRecordings";
 import { Callee, type Cdr, Outcome, Party, partyText, useTargetName } from "../display";
 import { OutcomeBadge, callbackText } from "./display";
-import { describe } from "./timelineText";
+import { describe, withoutRepeats } from "./timelineText";
 
 type Detail = Schemas["InteractionDetailView"];
 
@@ -40,7 +40,7 @@ function Decisions({ call }: { call: Detail }) {
       description={call.timeline_truncated && t("The middle of this long timeline is left out.")}
     >
       <Timeline bulletSize={12} lineWidth={2}>
-        {call.timeline.map((entry, index) => {
+        {withoutRepeats(call.timeline).map((entry, index) => {
           const { text, tone } = describe(entry, party, resources);
           const itemBullet = { background: `var(--tone-${tone})`, border: 0 };
           return (

@@ -14,7 +14,7 @@ const RULES: Record<string, string> = {
   always: t("all calls"),
   busy: t("on busy"),
   no_answer: t("on no answer"),
-  unreachable: t("on unreachable"),
+  unreachable: t("no phone online"),
   redirect: t("redirected by the phone"),
   dnd: t("do not disturb"),
   blocked: t("caller blocked"),
@@ -37,6 +37,14 @@ function queueText(name: string, result: string): string {
   return t("Waited in the queue {name}", { name });
 }
 
+/** A skipped extension also has a busy attempt at the same moment, which says nothing more. */
+export function withoutRepeats(entries: Entry[]): Entry[] {
+  const skips = entries.filter(({ kind }) => kind === "skipped");
+  const isSkipped = ({ to, at }: Entry) =>
+    skips.some((skip) => skip.party === to && Math.abs(Date.parse(skip.at) - Date.parse(at)) < 1_000);
+  return entries.filter((entry) => entry.kind !== "attempt" || entry.result !== "busy" || !isSkipped(entry));
+}
+
 /** `party` names a number. A newer node may report a kind that is missing here. */
 export function describe(
   entry: Entry,
@@ -49,7 +57,7 @@ export function describe(
   const texts: Record<string, Wording> = {
     dialled: [t("{who} dialled {to}", { who, to }), "info"],
     flow: [t("Entered the call flow {name}", { name })],
-    schedule: [t("Schedule {name}: {result}", { name, result: lower(result) })],
+    schedule: [t("Business hours: {result}", { result: lower(result) })],
     night_mode: [result === "active" ? t("The night mode was on") : t("The night mode was off")],
     caller: [
       result === "other"

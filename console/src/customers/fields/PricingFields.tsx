@@ -1,6 +1,6 @@
 // The rate deck and the plans of an account.
 
-import { useMay } from "../../api";
+import { isProvider, useGet, useMay, useSession } from "../../api";
 import { t } from "../../i18n";
 import { MultiSelectField, SelectField, TextLink, formatMoney, formatNumber } from "../../kit";
 import { type Customer, type Plan, useOffers } from "../account";
@@ -18,13 +18,19 @@ export function withAssigned(offered: { value: string; label: string }[], assign
 
 export const nameOptions = (items: { name?: string }[]) => items.map(({ name = "" }) => ({ value: name, label: name }));
 
-export function PricingFields({ customer: { currency, account } }: { customer: Customer }) {
+export function PricingFields({ customer: { name = "", currency, account } }: { customer: Customer }) {
   const { decks, plans, isLoaded } = useOffers(currency);
   const may = useMay();
   const planOptions = plans.map((plan) => ({
     value: plan.name ?? "",
     label: `${plan.title || plan.name} (${planSummary(plan)})`,
   }));
+  // A customer is offered nothing, and has its plans' titles from its subscriptions.
+  const isStaff = isProvider(useSession());
+  const enabled = may("GET /v1/tenants/{tenant}/subscriptions") && !isStaff;
+  const held = useGet("/v1/tenants/{tenant}/subscriptions", { path: { tenant: name }, enabled, live: false }).data;
+  const titleOf = (plan: string) => held?.items.find((one) => one.kind === "plan" && one.name === plan)?.title ?? plan;
+  const ownPlans = (account?.plans ?? []).map((value) => ({ value, label: titleOf(value) }));
   const noDeck = (
     <>
       {t("There is no rate deck in {currency}.", { currency })}{" "}
@@ -37,13 +43,15 @@ export function PricingFields({ customer: { currency, account } }: { customer: C
   );
   return (
     <>
-      <SelectField
-        name="account.rate_deck"
-        label={t("Rate deck")}
-        description={isLoaded && decks.length === 0 ? noDeck : t("The prices of the customer's outbound calls.")}
-        options={withAssigned(nameOptions(decks), [account?.rate_deck])}
-        required
-      />
+      {isStaff && (
+        <SelectField
+          name="account.rate_deck"
+          label={t("Rate deck")}
+          description={isLoaded && decks.length === 0 ? noDeck : t("The prices of the customer's outbound calls.")}
+          options={withAssigned(nameOptions(decks), [account?.rate_deck])}
+          required
+        />
+      )}
       <MultiSelectField
         name="account.plans"
         label={t("Plans")}
@@ -53,7 +61,7 @@ export function PricingFields({ customer: { currency, account } }: { customer: C
             ? t("There is no plan in {currency}. Without a plan, the customer pays only for calls.", { currency })
             : t("A base plan and any add-ons. Without a plan, the customer pays only for calls.")
         }
-        options={withAssigned(planOptions, account?.plans ?? [])}
+        options={isStaff ? withAssigned(planOptions, account?.plans ?? []) : ownPlans}
       />
     </>
   );

@@ -22,6 +22,7 @@ import { Shares } from "./Shares";
 // The chart library would take the page over the budget of a first page.
 const Usage = lazy(() => import("./Usage").then((module) => ({ default: module.Usage })));
 const SetupCard = lazy(() => import("../../setup/SetupCard"));
+const PhoneStats = lazy(() => import("./PhoneStats"));
 const ArchiveCard = lazy(() => import("../../migration/ArchiveCard"));
 const MoveNotice = lazy(() => import("../../migration/MoveNotice"));
 
@@ -57,6 +58,7 @@ function EntryButtons({ tenant, account: { currency, balance } }: { tenant: stri
 
 function Figures({ customer, account }: { customer: Customer; account?: Account }) {
   const { name = "", currency, calls, registrations } = customer;
+  const isOwn = !isProvider(useSession());
   const money = (amount?: string) => formatAmount(amount, currency);
   const terms = [
     Number(account?.credit_limit) > 0 && t("Credit limit {amount}", { amount: money(account?.credit_limit) }),
@@ -88,6 +90,7 @@ function Figures({ customer, account }: { customer: Customer; account?: Account 
           </TextLink>
         }
       />
+      <Suspense>{isOwn && <PhoneStats tenant={name} />}</Suspense>
     </StatGrid>
   );
 }
@@ -140,7 +143,7 @@ function Content({ customer, account }: { customer: Customer; account?: Account 
           { value: "overview", label: t("Overview"), content: overview },
           !!customer.account && { value: "ledger", label: t("Ledger"), content: <Ledger {...{ tenant, currency }} /> },
           { value: "invoices", label: t("Invoices"), content: invoices },
-          { value: "shares", label: t("Shares"), content: <Shares tenant={tenant} /> },
+          { value: "shares", label: manages ? t("Shares") : t("Limits"), content: <Shares tenant={tenant} /> },
         ]}
       />
     </>

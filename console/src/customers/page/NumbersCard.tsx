@@ -31,14 +31,19 @@ export function NumbersCard({ tenant }: { tenant: string }) {
   return (
     <Section
       title={t("Phone numbers")}
-      description={total ? t("{count, plural, one {# DID} other {# DIDs}}", { count: total }) : undefined}
+      description={
+        total ? t("{count, plural, one {# phone number} other {# phone numbers}}", { count: total }) : undefined
+      }
       actions={manage}
     >
       <Loaded query={dids}>
         {({ items }) =>
           items.length === 0 ? (
             <Text size="sm" c="dimmed">
-              {t("There is no DID yet. Without one, nobody can call in, and many carriers reject outbound calls.")}
+              {t(
+                "There is no phone number yet. Without one, nobody can call in, and many carriers reject " +
+                  "outbound calls.",
+              )}
             </Text>
           ) : (
             <SimpleTable

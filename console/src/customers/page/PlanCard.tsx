@@ -1,6 +1,6 @@
 import { Button } from "@mantine/core";
 import { useState } from "react";
-import { api, useGet, useMay } from "../../api";
+import { api, isProvider, useGet, useMay, useSession } from "../../api";
 import { t } from "../../i18n";
 import { DescriptionList, FormDialog, Section, formatMoney, useForm } from "../../kit";
 import { labelOf } from "../../kit/names";
@@ -26,6 +26,7 @@ function PlanDialog({ customer, onClose }: { customer: Customer; onClose: () => 
 export function PlanCard({ customer }: { customer: Customer }) {
   const { account, currency } = customer;
   const manages = useManages(customer.name ?? "");
+  const isStaff = isProvider(useSession());
   const probation = useStanding(customer.name ?? "")?.probation;
   const note = probation ? t("The limits of the probation apply as well.") : undefined;
   const { plans } = useOffers(currency);
@@ -55,7 +56,7 @@ export function PlanCard({ customer }: { customer: Customer }) {
             label: t("Plans"),
             value: account.plans?.length ? account.plans.map(describe) : t("Pay as you go"),
           },
-          !!account && { label: t("Rate deck"), value: account.rate_deck },
+          !!account && isStaff && { label: t("Rate deck"), value: account.rate_deck },
           !!account && {
             label: t("May call"),
             value: allowed.map(({ label }) => label).join(", ") || t("Emergency only"),

@@ -1,7 +1,7 @@
 // How much a customer holds of each table that all customers use, and how much it may hold.
 
 import { Code } from "@mantine/core";
-import { useGet } from "../../api";
+import { isProvider, useGet, useSession } from "../../api";
 import { t } from "../../i18n";
 import { Loaded, Section, SimpleTable, StatusBadge, formatNumber } from "../../kit";
 
@@ -11,8 +11,9 @@ const DESCRIPTION = t(
 
 export function Shares({ tenant }: { tenant: string }) {
   const query = useGet("/v1/tenants/{tenant}/shares", { path: { tenant } });
+  const isStaff = isProvider(useSession());
   return (
-    <Section title={t("Shares")} description={DESCRIPTION}>
+    <Section title={isStaff ? t("Shares") : t("Limits")} description={isStaff && DESCRIPTION}>
       <Loaded query={query}>
         {({ shares }) => (
           <SimpleTable
@@ -21,9 +22,9 @@ export function Shares({ tenant }: { tenant: string }) {
             rowKey={(share) => share.name}
             columns={[
               { header: t("Subject"), cell: (share) => share.description },
-              { header: t("Key|identifier"), cell: (share) => <Code>{share.name}</Code> },
+              isStaff && { header: t("Key|identifier"), cell: (share) => <Code>{share.name}</Code> },
               { header: t("Used"), cell: (share) => formatNumber(share.used) },
-              { header: t("Share"), cell: (share) => formatNumber(share.limit) },
+              { header: isStaff ? t("Share") : t("Limit"), cell: (share) => formatNumber(share.limit) },
               {
                 header: t("Status"),
                 cell: ({ used, limit }) => used >= limit && <StatusBadge tone="bad">{t("Full|share")}</StatusBadge>,

@@ -24,8 +24,8 @@ function NewNumber({ onClose }: { onClose: () => void }) {
   const tenant = useTenant();
   const mayAddDids = useSession().role === "operator";
   const didAdvice = sellsNumbers(useCatalog().data)
-    ? t("Buy or port a number to get a DID.")
-    : t("Ask your provider for a new DID.");
+    ? t("Buy or port a number to take outside calls.")
+    : t("Ask your provider for a new phone number.");
   const rules = useGet("/v1/tenants/{tenant}", { path: { tenant } }).data?.dial_rules;
   const form = useForm<Schemas["Number"]>({
     initial: {},
@@ -43,7 +43,7 @@ function NewNumber({ onClose }: { onClose: () => void }) {
     onSuccess: onClose,
   });
   const help = mayAddDids
-    ? t("A DID such as +442079460000, or an internal number such as 600.")
+    ? t("A phone number such as +442079460000, or an internal number such as 600.")
     : t("An internal number such as 600. {didAdvice}", { didAdvice });
   return (
     <FormDialog form={form} title={t("Add number")} submitLabel={t("Create number")} onClose={onClose}>
@@ -122,7 +122,7 @@ export default function NumberList() {
   return (
     <Page
       title={t("Numbers")}
-      description={t("Your DIDs and internal numbers, and where their calls go.")}
+      description={t("Your phone numbers and internal numbers, and where their calls go.")}
       actions={add}
     >
       {mayEdit && <Warnings />}

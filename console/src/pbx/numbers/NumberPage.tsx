@@ -126,7 +126,7 @@ export default function NumberPage() {
       title={formatPhone(key)}
       description={
         isDid(key)
-          ? t("A DID, which callers reach from the public network.")
+          ? t("A phone number, which callers reach from the public network.")
           : t("An internal number, which only your extensions can dial.")
       }
       breadcrumbs={[{ label: t("Numbers"), href: tenantPath(tenant, "numbers") }]}

@@ -24,7 +24,7 @@ function AssignDialog({ to, onClose }: { to: Destination; onClose: () => void })
   const form = useForm<{ number?: string }>({
     initial: {},
     validate: ({ number }) => ({
-      number: !find(number) && (isDid(number) ? t("This DID is not one of your numbers.") : digitsError(number)),
+      number: !find(number) && (isDid(number) ? t("This is not one of your phone numbers.") : digitsError(number)),
     }),
     onSubmit: async ({ number }) => {
       const key = toNumber(number);
