@@ -173,9 +173,9 @@ export class SipAgent {
     return audio;
   }
 
-  async register(): Promise<void> {
+  async register(seconds = 1800): Promise<void> {
     const dialog = { ...this.dialogWith(this.account?.number ?? ""), target: `sip:${this.account?.domain}` };
-    await this.accepted(dialog, "REGISTER", ["Expires: 1800"]);
+    await this.accepted(dialog, "REGISTER", [`Expires: ${seconds}`]);
   }
 
   async subscribe(number: string, event: string): Promise<void> {
