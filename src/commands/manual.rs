@@ -35,6 +35,7 @@ const PAGES: &[(&str, &str)] = &[
     ("call-flows", include_str!("../../docs/guide/call-flows.md")),
     ("ring-groups", include_str!("../../docs/guide/ring-groups.md")),
     ("queues", include_str!("../../docs/guide/queues.md")),
+    ("queue-reports", include_str!("../../docs/guide/queue-reports.md")),
     ("conferences-recording-fax", include_str!("../../docs/guide/conferences-recording-fax.md")),
     ("voice-agents", include_str!("../../docs/guide/voice-agents.md")),
     ("webhooks", include_str!("../../docs/guide/webhooks.md")),

@@ -38,6 +38,7 @@ macro_rules! specs {
 
 specs! {
     alerts: "alerts" in start,
+    call_centre: "call-centre" in start,
     call_control: "call-control" in start,
     calls: "calls" in start,
     carrier_bill: "carrier-bill" in start,
@@ -82,6 +83,7 @@ specs! {
     stir: "stir" in start,
     streams: "streams" in start,
     system: "system" in start,
+    tickets: "tickets" in start,
     trash: "trash" in start,
     webhooks: "webhooks" in start,
 }
