@@ -158,7 +158,7 @@ fn a_moved_voicemail_is_played_mailed_and_transcribed_and_its_object_goes_with_i
     assert!((1..=3).all(|node| !message.is_on_disk(&demo, node)));
     assert_eq!(demo.cli(1, &["cluster", "hash"]).0, 0);
 
-    call(&demo, 1, "DELETE", &message.path, &Value::Null);
+    trash::purge(&demo, &message.path);
     await_store(&demo, 1, "the deletion", |store| {
         store["stored_files"] == 0 && store["last_error"].is_null()
     });

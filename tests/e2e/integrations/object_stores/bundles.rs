@@ -260,7 +260,7 @@ fn a_restored_cluster_keeps_the_audio_that_entered_one_of_its_bundles_after_the_
 
     let restored = restore(&demo, &s3);
     call(&restored, 1, "PUT", STORE, &s3.store(json!({})));
-    call(&restored, 1, "DELETE", &first.path, &Value::Null);
+    super::trash::purge(&restored, &first.path);
     await_objects(0, 1);
     second.assert_download(&restored, 1);
 }

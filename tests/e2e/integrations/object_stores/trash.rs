@@ -14,6 +14,10 @@ fn delete(demo: &Demo, path: &str) -> String {
     format!("/v1/trash/{}", entry["id"])
 }
 
+pub(super) fn purge(demo: &Demo, path: &str) {
+    call(demo, 1, "DELETE", &delete(demo, path), &Value::Null);
+}
+
 fn restore(demo: &Demo, entry: &str, message: &Message) {
     call(demo, 2, "POST", &format!("{entry}/restore"), &Value::Null);
     demo.await_applied();
@@ -36,13 +40,13 @@ fn moved_audio_returns_from_the_trash_and_leaves_the_bucket_when_it_is_purged() 
 
     let entry = delete(&demo, &format!("/v1/tenants/acme/extensions/{}", desk.number));
     // The removal of this object shows that the bucket was cleaned up after the extension's deletion.
-    call(&demo, 1, "DELETE", &other.path, &Value::Null);
+    purge(&demo, &other.path);
     await_store(&demo, 1, "the removal of the other message", |store| store["stored_files"] == 1);
     assert_eq!(s3.names("files").len(), 1);
     restore(&demo, &entry, &kept);
     restore(&demo, &delete(&demo, "/v1/tenants/acme"), &kept);
 
-    call(&demo, 1, "DELETE", &delete(&demo, "/v1/tenants/acme"), &Value::Null);
+    purge(&demo, "/v1/tenants/acme");
     await_store(&demo, 1, "the purge", |store| store["stored_files"] == 0 && store["last_error"].is_null());
     assert_eq!(s3.names("files"), [""; 0]);
 }
