@@ -73,6 +73,24 @@ async fn only_members_see_a_shared_message_until_one_forwards_it() {
 }
 
 #[tokio::test]
+async fn the_next_owner_of_a_mailboxs_number_cannot_restore_its_old_messages() {
+    let (node, [_, other]) = office().await;
+    for path in ["messages/a1", "mailboxes/290"] {
+        assert_eq!(
+            node.request("DELETE", &format!("{ACME}/{path}"), &node.operator, None, &[]).await.status,
+            204
+        );
+    }
+    node.apply(json!({"tenants": [{"name": "acme", "mailboxes": [{"number": "290", "members": ["102"]}]}]}))
+        .await;
+    assert_eq!(
+        node.request("POST", &format!("{ACME}/messages/a1/restore"), &other, None, &[]).await.status,
+        404
+    );
+    node.stop().await;
+}
+
+#[tokio::test]
 async fn a_members_greeting_returns_from_the_trash_with_its_mailbox() {
     let (node, [member, other]) = office().await;
     assert_eq!(upload(&node, &other, "290/away", MP3).await, 404);

@@ -154,11 +154,22 @@ async fn restore_message(
 ) -> Result<NoContent, Problem> {
     session.view = api.consistent_view().await?;
     let trash = &session.view.trash;
+    // A mailbox that was deleted after the message may have passed its number to another person.
+    let mut gone = std::collections::BTreeSet::new();
     let is_meant = |id: &u64| match trash.items_of(*id).next().map(|item| &item.resource) {
         Some(DeletedResource::VoicemailMessage(one)) => {
-            one.id == message && super::resources::is_visible(&session, &**one)
+            one.id == message
+                && !gone.contains(&one.extension)
+                && super::resources::is_visible(&session, &**one)
         }
-        _ => false,
+        _ => {
+            gone.extend(trash.items_of(*id).filter_map(|item| match &item.resource {
+                DeletedResource::Extension(one) => Some(one.number.clone()),
+                DeletedResource::SharedMailbox(one) => Some(one.number.clone()),
+                _ => None,
+            }));
+            false
+        }
     };
     let id = trash.ids_of(session.tenant(&tenant)?.0).rfind(is_meant);
     let id = id.ok_or_else(|| Problem::not_found(format!("the trash has no message {message}")))?;
