@@ -183,6 +183,17 @@ fn an_unstaffed_queue_overflows_to_a_mobile_that_transfers_as_its_extension() {
     call.await_leg(3, "103", |leg| !leg.is_null());
 }
 
+#[test]
+fn a_call_from_a_mobile_to_a_barred_number_is_refused_before_the_mobile_rings() {
+    let (demo, mut config) = (Demo::start(), config());
+    config["tenants"][0]["extensions"][0]["call_barring"] = json!(["deny +442079460999"]);
+    let _pstn = add_carrier(&demo, config);
+    let body = json!({"from": "102", "to": "+442079460999", "mobile": true});
+    let (status, reply) =
+        demo.request(1, "POST", "/v1/tenants/acme/calls", &body.to_string()).expect("the node answers");
+    assert!(status == 422 && reply.contains("may not call"), "{status}: {reply}");
+}
+
 /// Each node takes part, so at least two orders go to another node.
 fn holds_and_mutes(call: &Controlled<'_>) {
     call.refuses("hold", &Value::Null, (422, "name the party"));

@@ -78,6 +78,13 @@ pub(super) async fn originate(
     }
     let interaction = new_interaction(&session, tenant, key.as_ref())?;
     let scheduled = body.scheduled_call(&session, tenant, interaction)?;
+    if let Some(to) = body.to.as_deref().filter(|_| body.mobile) {
+        // The call to the mobile costs money, so a destination that routing forbids is refused first.
+        let decision = api.switch.explain(tenant, &scheduled.calls, to).map(|explained| explained.decision);
+        if let Some(cause) = decision.filter(|one| one.sip == Some(403)).and_then(|one| one.cause) {
+            return Err(Problem::invalid("to", format!("the extension may not call this number ({cause})")));
+        }
+    }
     let appointment = scheduled.id.clone();
     let changes = vec![ConfigChange::put(name, scheduled)];
     let position = execute(&api, &session, key, Command::Configure { changes }).await?.position;
