@@ -70,11 +70,18 @@ async fn last_ended(
     Path((tenant, number)): Path<(String, String)>,
 ) -> Result<JsonResponse<EndedRegistrationView>, Problem> {
     let ((tenant, _), archive) = (session.tenant(&tenant)?, api.cluster.archive());
+    session
+        .view
+        .extension(tenant, &number)
+        .ok_or_else(|| Problem::not_found(format!("there is no extension {number}")))?;
     Ok(session.respond(match blocking(move || archive.last_unbinding(tenant, &number)).await?? {
         Some(Event { at, kind: EventKind::RegistrationRemoved(binding, why), .. }) => EndedRegistrationView {
             at: Some(crate::time::rfc3339(at)),
             cause: Some(crate::views::variant_name(why)),
-            registration: Some(RegistrationView::of(&session.view, &binding, None, false)),
+            registration: Some(RegistrationView {
+                expires_at: crate::time::rfc3339(at),
+                ..RegistrationView::of(&session.view, &binding, None, false)
+            }),
         },
         _ => EndedRegistrationView::default(),
     }))
