@@ -69,7 +69,15 @@ async fn remove(
         .changes()?;
     let is_for_operator = session.is_operator();
     let after = ReferenceReport { state: view, is_for_operator }.preview(changes.iter())?;
-    let warnings = ReferenceReport { state: &after, is_for_operator }.warnings(view, changes.iter());
+    let mut warnings = ReferenceReport { state: &after, is_for_operator }.warnings(view, changes.iter());
+    warnings.push(format!(
+        "whoever gets extension {number} next can see its calls and recordings, unless you erase them"
+    ));
+    if view.queues.displays_of(tenant).next().is_some() {
+        warnings.push(
+            "the wallboard's display links keep working; revoke those that the person knows".to_owned(),
+        );
+    }
     let affected = |change: &ConfigChange| {
         let ((_, kind, key), deleted) = (change.subject(), matches!(change, ConfigChange::Remove { .. }));
         AffectedResource { kind: kind_name(kind), key: key.to_owned(), deleted }
