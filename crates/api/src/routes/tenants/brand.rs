@@ -91,7 +91,7 @@ pub(crate) fn at_host<'a>(view: &'a State, headers: &HeaderMap) -> Option<&'a Br
     let of_page = page.and_then(|page| {
         page.brand.as_deref().or_else(|| view.tenant_by_name(&page.reseller)?.1.brand.as_deref())
     });
-    of_page.or_else(|| Brand::owner_of(view, host.split(':').next()?)?.brand.as_deref())
+    of_page.or_else(|| Brand::owner_of(view, host.split(':').next()?.trim_end_matches('.'))?.brand.as_deref())
 }
 
 /// The address of the console for a tenant's users.
