@@ -224,6 +224,12 @@ pub(super) fn agent_view_within(
     let own =
         view.all_of::<Queue>(tenant).filter(|queue| queue.has_agent(extension) && is_shown(&queue.name));
     let queues = Vec::from_iter(own.map(|queue| queue.name.clone()));
+    let logged_in = Vec::from_iter(
+        queues.iter().filter(|queue| view.queues.is_logged_in(tenant, queue, extension)).cloned(),
+    );
+    let is_elsewhere = state == AgentState::Idle && logged_in.is_empty() && !queues.is_empty();
+    let (state, since) =
+        if is_elsewhere { (AgentState::Away, ClusterTime::default()) } else { (state, since) };
     let known = view.queues.agents().get(&(tenant, extension.to_owned()));
     let reason = match known.and_then(|agent| agent.absence.as_ref()) {
         Some(Absence::Paused(reason)) => reason.clone(),
@@ -236,11 +242,7 @@ pub(super) fn agent_view_within(
     AgentView {
         extension: extension.to_owned(),
         name: view.extension(tenant, extension).map_or_else(String::new, |one| one.name.clone()),
-        logged_in: queues
-            .iter()
-            .filter(|queue| view.queues.is_logged_in(tenant, queue, extension))
-            .cloned()
-            .collect(),
+        logged_in,
         queues,
         state,
         since: (since != ClusterTime::default()).then(|| rfc3339(since)),
