@@ -30,7 +30,7 @@ const FILES: [(QueuesBy, &str); 5] = [
     (QueuesBy::Outcome, "outcomes"),
 ];
 const COLUMNS: &str = "key name offered answered abandoned overflowed missed service_level_percent answer_speed_s \
-    longest_wait_s abandon_wait_s talk_s wrap_up_s handle_s available_s pause_s occupancy_percent scores score";
+    longest_wait_s abandon_wait_s talk_s wrap_up_s handle_s available_s pause_s occupancy_percent scores score pauses";
 
 /// A tenant and its user's address.
 type Subscriber = (TenantId, String);
