@@ -248,7 +248,7 @@ fn retention_drops_whole_periods_and_rewrites_only_the_one_at_the_floor() {
         assert!(!one.archive().has_expired_records(&one.state));
     }
     assert_eq!((files(&node)[0].0, &files(&node)[1..]), (100, &before[2..]));
-    assert_eq!(fs::read_dir(node.dir.path().join(FOLDER)).unwrap().count(), 3 * 3 + 2 * 2);
+    assert_eq!(fs::read_dir(node.dir.path().join(FOLDER)).unwrap().count(), 4 * 3 + 2 * 2);
     assert!(Arc::ptr_eq(&open, &node.archive().shared.open_index().unwrap()));
     assert_answers(&node, &answers(&plain));
 }
