@@ -61,8 +61,7 @@ interface Props {
 }
 
 export function Board({ board: { name, at, queues, agents }, loadedAt, action }: Props) {
-  useNow();
-  const age = Date.now() - loadedAt;
+  const age = Math.max(0, useNow() - loadedAt);
   const isStale = age > STALE_MS;
   // A display's own clock may be wrong.
   const now = Date.parse(at) + (isStale ? 0 : age);
