@@ -185,7 +185,7 @@ fn an_outage_delays_only_the_move_and_the_next_leader_finishes_it_and_brings_fil
     assert_eq!(call(&demo, 2, "GET", &first.path, &Value::Null)["heard"], false);
     second.await_disks(&demo, &[1, 2, 3], true);
     second.assert_download(&demo, 3);
-    call(&demo, 1, "DELETE", &first.path, &Value::Null);
+    trash::purge(&demo, &first.path);
 
     let leader = demo.leader(1).expect("a leader");
     let others = [leader % 3 + 1, (leader + 1) % 3 + 1];
