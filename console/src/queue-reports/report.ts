@@ -1,4 +1,4 @@
-// What a report and the list of its calls share. The URL keeps the period, the queue and the grouping.
+// The filters of a report and of its list of calls. The URL keeps the period, the queue and the grouping.
 
 import { type Schemas, useAll, useTenant } from "../api";
 import { startOf, usePeriod } from "../dashboard/period";

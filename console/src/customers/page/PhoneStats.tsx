@@ -1,4 +1,4 @@
-// What an office manager looks for first: missed calls, and extensions without a phone online.
+// An office manager's main figures: missed calls, and extensions without a phone online.
 
 import { useAll } from "../../api";
 import { t } from "../../i18n";

@@ -1,4 +1,4 @@
-//! Who gets a call centre's statistics without a login: the readers of mailed reports, and wall displays.
+//! The audience of queue statistics without a login: the readers of mailed reports, and wall displays.
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::reason;

@@ -28,7 +28,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 struct ReportMailView {
     /// User. The recipient's address. Example: `"ann@example.com"`.
     user: String,
-    /// Period. What each e-mail covers.
+    /// Period. The time that each e-mail covers.
     every: ReportPeriod,
     /// Mailed until. The end of the last period that was mailed.
     #[schema(format = DateTime)]
@@ -39,7 +39,7 @@ struct ReportMailView {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ReportMailBody {
-    /// Period. What each e-mail covers.
+    /// Period. The time that each e-mail covers.
     every: ReportPeriod,
 }
 

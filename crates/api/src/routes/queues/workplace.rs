@@ -1,4 +1,4 @@
-//! What an agent works with: the own queues, the present call, and the calls that still take an outcome code.
+//! An agent's workplace: the queues, the present call, and the calls that still take an outcome code.
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};

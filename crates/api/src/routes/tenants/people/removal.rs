@@ -18,7 +18,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
 }
 
-/// Who takes over from a person.
+/// The successor of a removed person.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 struct RemovalBody {
@@ -29,12 +29,12 @@ struct RemovalBody {
     dry_run: bool,
 }
 
-/// What the removal of a person changes.
+/// The effects of removing a person.
 #[derive(Debug, Serialize, ToSchema)]
 struct RemovalView {
     /// Resources. Those that are changed or deleted.
     resources: Vec<AffectedResource>,
-    /// Warnings. What still names the person, such as a colleague's BLF key. Example: `[]`.
+    /// Warnings. Remaining references to the person, such as a colleague's BLF key. Example: `[]`.
     warnings: Vec<String>,
 }
 
