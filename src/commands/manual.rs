@@ -45,6 +45,7 @@ const PAGES: &[(&str, &str)] = &[
     ("single-sign-on", include_str!("../../docs/guide/single-sign-on.md")),
     ("microsoft", include_str!("../../docs/guide/microsoft.md")),
     ("push-notifications", include_str!("../../docs/guide/push-notifications.md")),
+    ("call-rules", include_str!("../../docs/reference/call-rules.md")),
 ];
 
 const STYLE: &str = include_str!("manual/style.css");

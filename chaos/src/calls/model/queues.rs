@@ -1,4 +1,4 @@
-//! Queues and their agents (`docs/guide/queues.md`).
+//! Queues and their agents (`docs/guide/queues.md`, `docs/reference/call-rules.md`).
 
 use super::routing::Branch;
 use super::*;

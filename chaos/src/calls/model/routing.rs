@@ -1,4 +1,4 @@
-//! How a call reaches its target: forwards, redirects, groups and loops (`docs/guide/calling-features.md`).
+//! How a call reaches its target: forwards, redirects, groups and loops (`docs/reference/call-rules.md`).
 
 use super::history::Hop;
 use super::time::{ORIGINATE_RING_S, PARK_RECALL_S, PARKED_S, RING_S};
