@@ -46,6 +46,7 @@ const PAGES: &[(&str, &str)] = &[
     ("microsoft", include_str!("../../docs/guide/microsoft.md")),
     ("push-notifications", include_str!("../../docs/guide/push-notifications.md")),
     ("call-rules", include_str!("../../docs/reference/call-rules.md")),
+    ("phone-interop", include_str!("../../docs/reference/phone-interop.md")),
 ];
 
 const STYLE: &str = include_str!("manual/style.css");
