@@ -1,16 +1,28 @@
+import { readFileSync, readdirSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import react from "@vitejs/plugin-react";
 import phoneMetadata from "libphonenumber-js/min/metadata";
 import { type Plugin, defineConfig } from "vite";
 import manifest from "./package.json" with { type: "json" };
 import german from "./src/i18n/catalogues/de.json" with { type: "json" };
-import { numberTexts } from "./src/i18n/numbering.ts";
+import spanish from "./src/i18n/catalogues/es.json" with { type: "json" };
+import french from "./src/i18n/catalogues/fr.json" with { type: "json" };
+import { isSelfContained, numberTexts, textsIn } from "./src/i18n/numbering.ts";
 import { buildPhoneFormats } from "./src/kit/phoneFormats.ts";
 
 /** The node to which `npm run dev` forwards API requests. */
 const node = { target: process.env.TANDEM_URL ?? "http://127.0.0.1:8080", ws: true };
 
-const texts = Object.keys(german).filter(Boolean);
+const SOURCES = fileURLToPath(new URL("src/", import.meta.url));
+const sharing = readdirSync(SOURCES, { recursive: true, encoding: "utf8" }).filter(
+  (path) => /\.tsx?$/.test(path) && !isSelfContained(path),
+);
+const shared = new Set(sharing.flatMap((path) => textsIn(readFileSync(SOURCES + path, "utf8"))));
+const texts = Object.keys(german).filter((text) => shared.has(text));
 const positions = new Map(texts.map((text, index) => [text, index]));
+const translationsOf = (text: string) =>
+  [german, french, spanish].map((one: Record<string, string>) => one[text]).join("¦");
+const prefixes = new Map(Object.keys(german).map((text) => [text, positions.get(text) ?? translationsOf(text)]));
 
 function buildCatalogue(json: string): string {
   const catalogue: Record<string, string> = JSON.parse(json);
@@ -22,7 +34,7 @@ const catalogues: Plugin = {
   enforce: "pre",
   transform: {
     filter: { id: { include: [/\/i18n\/catalogues\/\w+\.json/, /\/src\/.*\.tsx?$/], exclude: /\/node_modules\// } },
-    handler: (code, id) => (id.includes(".json") ? buildCatalogue(code) : numberTexts(code, positions)),
+    handler: (code, id) => (id.includes(".json") ? buildCatalogue(code) : numberTexts(code, prefixes)),
   },
 };
 

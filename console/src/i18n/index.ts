@@ -19,7 +19,11 @@ export async function loadCatalogue(): Promise<void> {
 }
 
 /** The prefix comes from numbering.ts. A suffix such as "|verb" tells apart two meanings of one English text. */
-const wording = (text: string) => catalogue[Number(/^(\d+)¦/.exec(text)?.[1])] || text.replace(/^\d+¦|\|\w+$/g, "");
+function wording(text: string): string {
+  const parts = text.split("¦");
+  const english = parts.pop()?.replace(/\|\w+$/, "") ?? "";
+  return (parts.length === 1 ? catalogue[Number(parts[0])] : parts[["de", "fr", "es"].indexOf(language)]) || english;
+}
 
 function formatOf(text: string): IntlMessageFormat {
   const format = formats.get(text) ?? new IntlMessageFormat(wording(text), language);
