@@ -3,7 +3,8 @@ import { Lock, LockOpen, Phone, Users } from "lucide-react";
 import type { ReactElement } from "react";
 import { api, randomHex, useAll, useGet, useMay } from "../api";
 import { t } from "../i18n";
-import { ConfirmButton, Form, Loaded, Section, SimpleTable, StatusBadge, TextField, useAction, useForm } from "../kit";
+import { ConfirmButton, Form, Loaded, Section, SimpleTable, StatusBadge, useAction, useForm } from "../kit";
+import { PhoneField } from "../kit/form/PhoneField";
 import { May } from "../kit/rights";
 import { partyLabel } from "../phone";
 import { normalizeNumber } from "../phone/state";
@@ -34,11 +35,10 @@ function Invite({ tenant, room }: Props): ReactElement {
   return (
     <Form form={form} submitLabel={false}>
       <Group gap="xs" align="flex-start" wrap="nowrap">
-        <TextField
+        <PhoneField
           name="calls"
           label={t("Invite a participant")}
           placeholder={t("Extension or number")}
-          type="tel"
           required
           withAsterisk={false}
           w={260}

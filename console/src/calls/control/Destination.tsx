@@ -2,7 +2,8 @@
 
 import { useMay } from "../../api";
 import { t } from "../../i18n";
-import { FieldRow, PickerField, SelectField, TextField, useField } from "../../kit";
+import { FieldRow, PickerField, SelectField, useField } from "../../kit";
+import { PhoneField } from "../../kit/form/PhoneField";
 import { normalizeNumber } from "../../phone/state";
 
 const KINDS = {
@@ -45,7 +46,7 @@ export function DestinationFields({ tenant, hasVoicemail }: { tenant: string; ha
           required
         />
       ) : (
-        <TextField name="to" type="tel" label={label} placeholder="+44 20 7946 0000" required />
+        <PhoneField name="to" label={label} placeholder="+44 20 7946 0000" required />
       )}
     </FieldRow>
   );

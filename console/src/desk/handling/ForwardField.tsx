@@ -2,6 +2,7 @@ import { Autocomplete } from "@mantine/core";
 import type { ReactElement } from "react";
 import { t } from "../../i18n";
 import { useField } from "../../kit";
+import { usePhoneText } from "../../kit/form/PhoneField";
 import { usePickerOptions } from "../../kit/form/pickerSources";
 import type { ExtensionRef } from "./save";
 
@@ -13,14 +14,13 @@ type Props = ExtensionRef & { name: string; label: string; placeholder?: string 
 export function ForwardField(props: Props): ReactElement {
   const { tenant, extension, name, label, placeholder = t("Not forwarded") } = props;
   const { value = "", error, onChange } = useField<string>(name, { label });
-  const { options } = usePickerOptions("extension", value, tenant);
+  const number = usePhoneText(value, onChange);
+  const { options } = usePickerOptions("extension", number.value, tenant);
   const colleagues = options.filter((option) => option.value !== extension).map((option) => option.label);
   const change = (text: string): void =>
-    onChange(
-      [VOICEMAIL, t("Voicemail").toLowerCase()].includes(text.toLowerCase())
-        ? VOICEMAIL
-        : text.split(" – ")[0] || undefined,
-    );
+    [VOICEMAIL, t("Voicemail").toLowerCase()].includes(text.toLowerCase())
+      ? onChange(VOICEMAIL)
+      : number.onChange(text.split(" – ")[0] ?? "");
   return (
     <Autocomplete
       label={label}
@@ -29,9 +29,10 @@ export function ForwardField(props: Props): ReactElement {
       limit={20}
       clearable
       clearButtonProps={{ "aria-label": t("Stop forwarding") }}
-      value={value === VOICEMAIL ? t("Voicemail") : value}
+      value={value === VOICEMAIL ? t("Voicemail") : number.value}
       error={error}
       onChange={change}
+      onBlur={number.onBlur}
     />
   );
 }

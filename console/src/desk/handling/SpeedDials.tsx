@@ -3,6 +3,7 @@ import { Plus, Trash2 } from "lucide-react";
 import type { ReactElement } from "react";
 import { t } from "../../i18n";
 import { type FormErrors, Section, TextField, useField } from "../../kit";
+import { PhoneField } from "../../kit/form/PhoneField";
 import { useFeatureCodes } from "../../pbx/codes/useFeatureCodes";
 import type { Values } from "./save";
 
@@ -44,7 +45,7 @@ export function SpeedDials(): ReactElement {
       {rows.map((row, index) => (
         <Group key={index} gap="xs" align="flex-start" wrap="nowrap">
           <TextField name={`speed_dials.${index}.key`} label={t("Key")} inputMode="numeric" required w={90} />
-          <TextField name={`speed_dials.${index}.number`} label={t("Number to dial")} type="tel" required flex={1} />
+          <PhoneField name={`speed_dials.${index}.number`} label={t("Number to dial")} required flex={1} />
           <ActionIcon
             variant="default"
             size="input-sm"

@@ -3,6 +3,7 @@
 import { MultiSelect, NumberInput, Select, Switch, TagsInput, TextInput } from "@mantine/core";
 import { t } from "../../i18n";
 import { DurationInput, HoursInput, MultiPicker, Picker } from "../../kit";
+import { PhoneInput, PhoneListInput } from "../../kit/form/PhoneField";
 import { GreetingField } from "../../pbx/greetings/GreetingField";
 import { SentenceField } from "../../speech/SentenceField";
 import { useEditor } from "../editor/useEditor";
@@ -30,6 +31,10 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
   const single = { ...shared, value: text(value), onChange: setText };
   const multiple = { ...shared, value: list(value), onChange };
   const placeholder = describeValue(field, undefined);
+  if ("isPhone" in field) {
+    const hint = { placeholder: field.placeholder };
+    return field.type === "tags" ? <PhoneListInput {...multiple} {...hint} /> : <PhoneInput {...single} {...hint} />;
+  }
   switch (field.type) {
     case "greeting":
       return <GreetingField {...single} tenant={tenant} value={text(value ?? field.fallback)} />;

@@ -16,7 +16,7 @@ export type Control =
   | { type: "hours" | "holidays" | "speech" | "sentence" | "variables" | "parameters" | "streamToken" }
   | { type: "ringGroup" | "flow" }
   | { type: "nightMode" | "holidayLists" | "callerGroups" }
-  | { type: "text" | "tags"; pattern?: RegExp; hint?: string; placeholder?: string }
+  | { type: "text" | "tags"; isPhone?: boolean; pattern?: RegExp; hint?: string; placeholder?: string }
   | { type: "integer"; min: number; max: number }
   | { type: "duration"; min: string; max: string }
   | { type: "choice"; options: Record<string, string> };

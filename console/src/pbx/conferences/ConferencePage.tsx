@@ -2,16 +2,8 @@ import { Alert } from "@mantine/core";
 import { type Schemas, useGet, useTenant } from "../../api";
 import { ConferencePanel } from "../../desk/ConferencePanel";
 import { t } from "../../i18n";
-import {
-  FieldRow,
-  Loaded,
-  MultiPickerField,
-  NumberField,
-  SecretField,
-  Section,
-  SwitchField,
-  TagsField,
-} from "../../kit";
+import { FieldRow, Loaded, MultiPickerField, NumberField, SecretField, Section, SwitchField } from "../../kit";
+import { PhoneListField } from "../../kit/form/PhoneField";
 import { pinError } from "../fields";
 import { toNumber } from "../names";
 import { RecordSwitch } from "../RecordSwitch";
@@ -57,7 +49,7 @@ function ConferenceForm({ room }: { room: Room }) {
         <RecordSwitch label={t("Record the conference")} />
       </Section>
       <Section title={t("Dial-out and paging")}>
-        <TagsField
+        <PhoneListField
           name="calls"
           label={t("Dial-out list")}
           description={t("These extensions and phone numbers are called when the first participant joins.")}

@@ -1,6 +1,7 @@
 import { Button, Group, Radio, Text } from "@mantine/core";
 import { t } from "../../i18n";
 import { FieldRow, FormDialog, NumberField, PickerField, SelectField, TextField, useForm } from "../../kit";
+import { PhoneField } from "../../kit/form/PhoneField";
 import { toOptions } from "../fields";
 import { toNumber } from "../names";
 import { FEATURES, KEY_TYPES, type Key, type KeyType, standardLabel, useNightModes } from "./keys";
@@ -43,7 +44,7 @@ function ValueField({ type }: { type: KeyType }) {
     case "blf":
       return <PickerField name="blf" kind="extension" label={t("Colleague")} required />;
     case "speed_dial":
-      return <TextField name="speed_dial" type="tel" label={t("Number to dial")} required />;
+      return <PhoneField name="speed_dial" label={t("Number to dial")} required />;
     case "parking":
       return <NumberField name="parking" label={t("Parking slot")} max={99} clampBehavior="strict" required />;
     case "night_mode":

@@ -3,8 +3,9 @@
 import { Select, Switch, Text } from "@mantine/core";
 import { useAll, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
-import { FieldRow, PickerField, SearchSelect, TextField, TextLink, tenantPath, useField } from "../../kit";
+import { FieldRow, PickerField, SearchSelect, TextLink, tenantPath, useField } from "../../kit";
 import { dropdownOf } from "../../kit/failures";
+import { PhoneField } from "../../kit/form/PhoneField";
 import { labelOf } from "../../kit/names";
 import { GreetingField } from "../greetings/GreetingField";
 import { type Action, type Branch, VOICEMAIL_GREETING, takesIntro } from "./branch";
@@ -74,7 +75,7 @@ function Target({ name, action, flow }: { name: string; action?: Action; flow?: 
     case "room":
       return <PickerField name={name} kind="conference" label={t("Conference")} required />;
     case "number":
-      return <TextField name={name} type="tel" label={t("Phone number")} required />;
+      return <PhoneField name={name} label={t("Phone number")} required />;
     case "flow":
       return <FlowTarget name={name} except={flow && `flow:${flow}`} />;
     default:

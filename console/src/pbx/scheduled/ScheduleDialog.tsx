@@ -1,6 +1,7 @@
 import { api, randomHex, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { FieldRow, FormDialog, PickerField, SelectField, TextField, useForm } from "../../kit";
+import { PhoneField } from "../../kit/form/PhoneField";
 import { toOptions } from "../fields";
 import { phoneNumberError, toNumber } from "../names";
 import { useExtensionNames } from "../useExtensionLabel";
@@ -8,7 +9,7 @@ import { PURPOSES, SCHEDULED_CALL, type ScheduledCall, fromValues, toValues } fr
 
 const TARGETS = {
   wake_up: null,
-  number: <TextField key="number" name="targets.number" type="tel" label={t("Number to connect")} required />,
+  number: <PhoneField key="number" name="targets.number" label={t("Number to connect")} required />,
   room: <PickerField key="room" name="targets.room" kind="conference" label={t("Conference")} required />,
   queue: <PickerField key="queue" name="targets.queue" kind="queue" label={t("Queue")} required />,
   ring_group: <PickerField key="group" name="targets.ring_group" kind="ringGroup" label={t("Ring group")} required />,
@@ -51,9 +52,8 @@ export function ScheduleDialog({ call, onClose }: { call: ScheduledCall; onClose
       onClose={onClose}
     >
       <FieldRow>
-        <TextField
+        <PhoneField
           name="calls"
-          type="tel"
           label={t("Number to call")}
           description={t("An extension or a phone number.")}
           required

@@ -10,6 +10,7 @@ const UNANSWERED = {
   fallbacks: { busy: "no_answer", declined: "no_answer", unreachable: "no_answer" },
 };
 const DIALABLE = {
+  isPhone: true,
   pattern: /^\+?[0-9*]{1,20}$/,
   hint: t("A number has up to 20 digits without spaces, such as 101 or +442079460000."),
   placeholder: t("101 or +442079460000"),

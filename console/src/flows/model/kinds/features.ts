@@ -62,6 +62,7 @@ export const set: Kind = {
       label: t("Forward to"),
       help: t("A number, or the word voicemail. If empty, the step cancels the forwarding."),
       type: "text",
+      isPhone: true,
       when: is("forward"),
     },
     {
@@ -85,6 +86,7 @@ export const set: Kind = {
       label: t("Number"),
       help: t("If empty, the step deletes the key."),
       type: "text",
+      isPhone: true,
       when: is("speed_dial"),
     },
   ],
