@@ -21,6 +21,7 @@ export function Elapsed({ call }: { call: LiveCall }) {
 
 export function HangUpButton({ call, size }: { call: LiveCall; size?: "xs" }) {
   const path = { tenant: call.tenant, id: call.id };
+  if (call.may_hang_up === false) return null;
   return (
     <ConfirmButton
       needs="DELETE /v1/tenants/{tenant}/calls/{id}"
