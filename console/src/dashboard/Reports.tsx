@@ -3,6 +3,7 @@ import { ChartColumn } from "lucide-react";
 import { useAll, useMay } from "../api";
 import { t, uncapitalize } from "../i18n";
 import { Loaded, Page, Picker, UrlTable, setUrlParams, useParam, useUrlState } from "../kit";
+import { COUNTED, CallCounts } from "./CallCounts";
 import { CallsChart, MoneyChart } from "./charts";
 import { PeriodPicker, usePeriod } from "./period";
 import { DIMENSIONS, reportColumns } from "./reportColumns";
@@ -21,6 +22,8 @@ export default function Reports() {
   const [trunk, setTrunk] = useUrlState("trunk");
   const [direction, setDirection] = useUrlState("direction");
   const by = offered.find((one) => one === chosen) ?? "day";
+  const countable = isUsage ? COUNTED : [];
+  const counted = countable.find(({ value }) => value === chosen);
   const period = usePeriod();
   const scope = isUsage ? { tenant } : { customer, trunk, direction };
   const traffic = useTraffic(period.step, period, scope);
@@ -42,8 +45,8 @@ export default function Reports() {
           label={t("Group by")}
           w={160}
           allowDeselect={false}
-          data={offered.map((value) => ({ value, label: DIMENSIONS[value].label }))}
-          value={by}
+          data={[...offered.map((value) => ({ value, label: DIMENSIONS[value].label })), ...countable]}
+          value={counted?.value ?? by}
           onChange={(next) => setUrlParams({ by: next, sort: null })}
         />
         {!isUsage && (
@@ -92,28 +95,32 @@ export default function Reports() {
           )
         }
       </Loaded>
-      <UrlTable<TrafficRow>
-        key={by}
-        url={trafficUrl(by, period, scope)}
-        label={
-          isUsage
-            ? t("Usage by {label}", { label: uncapitalize(DIMENSIONS[by].label) })
-            : t("Traffic by {label}", { label: uncapitalize(DIMENSIONS[by].label) })
-        }
-        search={by === "tenant" || by === "trunk" ? t("Name") : false}
-        defaultSort={by === "day" || by === "hour" ? "-key" : "-minutes"}
-        toolbar={
-          by === "destination" && (
-            <Text size="sm" c="dimmed" pb={8}>
-              {t("Outbound calls, by country code")}
-            </Text>
-          )
-        }
-        live={false}
-        columns={reportColumns(by, isUsage)}
-        rowKey={(row) => `${row.key}/${row.currency}`}
-        empty={{ icon: ChartColumn, title: t("No calls in this period"), description: t("Choose a longer period.") }}
-      />
+      {counted ? (
+        <CallCounts key={chosen} by={counted} period={period} />
+      ) : (
+        <UrlTable<TrafficRow>
+          key={by}
+          url={trafficUrl(by, period, scope)}
+          label={
+            isUsage
+              ? t("Usage by {label}", { label: uncapitalize(DIMENSIONS[by].label) })
+              : t("Traffic by {label}", { label: uncapitalize(DIMENSIONS[by].label) })
+          }
+          search={by === "tenant" || by === "trunk" ? t("Name") : false}
+          defaultSort={by === "day" || by === "hour" ? "-key" : "-minutes"}
+          toolbar={
+            by === "destination" && (
+              <Text size="sm" c="dimmed" pb={8}>
+                {t("Outbound calls, by country code")}
+              </Text>
+            )
+          }
+          live={false}
+          columns={reportColumns(by, isUsage)}
+          rowKey={(row) => `${row.key}/${row.currency}`}
+          empty={{ icon: ChartColumn, title: t("No calls in this period"), description: t("Choose a longer period.") }}
+        />
+      )}
     </Page>
   );
 }
