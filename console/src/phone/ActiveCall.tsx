@@ -10,7 +10,7 @@ import { type Shortcut, shortcutProps } from "./keyboard";
 import { Keypad } from "./Keypad";
 import { MoveToMobile } from "./MoveToMobile";
 import classes from "./phone.module.css";
-import { type CallState, type PhoneState, partyLabel } from "./state";
+import { type CallState, type PhoneState, isThreeWay, partyLabel } from "./state";
 import { CALL_COLOR, HANG_UP_COLOR } from "./status";
 import { send } from "./store";
 import { Timer } from "./Timer";
@@ -80,13 +80,15 @@ function Controls({ call, canTransfer }: { call: CallState; canTransfer: boolean
           shortcut="mute"
           onClick={toggleMute}
         />
-        <Control
-          icon={isHeld ? Play : Pause}
-          label={isHeld ? t("Resume") : t("Hold")}
-          isOn={isHeld}
-          shortcut="hold"
-          onClick={toggleHold}
-        />
+        {(canTransfer || !isThreeWay(call)) && (
+          <Control
+            icon={isHeld ? Play : Pause}
+            label={isHeld ? t("Resume") : t("Hold")}
+            isOn={isHeld}
+            shortcut="hold"
+            onClick={toggleHold}
+          />
+        )}
         {canTransfer && (
           <Control icon={PhoneForwarded} label={t("Transfer")} isOn={isTransferring} onClick={toggleTransfer} />
         )}
@@ -105,6 +107,26 @@ function Controls({ call, canTransfer }: { call: CallState; canTransfer: boolean
   );
 }
 
+function SecondCallButtons({ second }: { second: CallState }): ReactElement | null {
+  const { isMerged, phase } = second;
+  if (isMerged && phase !== "connected") return null;
+  return (
+    <>
+      <Button leftSection={<PhoneForwarded size={16} />} onClick={() => send({ type: "completeTransfer" })}>
+        {isMerged ? t("Leave conference") : t("Complete transfer")}
+      </Button>
+      {!isMerged && phase === "connected" && (
+        <Button variant="default" onClick={() => send({ type: "merge" })}>
+          {t("Start conference")}
+        </Button>
+      )}
+      <Button variant="default" onClick={() => send({ type: "cancelTransfer" })}>
+        {isMerged ? t("Remove {name}", { name: partyLabel(second) }) : t("Cancel transfer")}
+      </Button>
+    </>
+  );
+}
+
 /** A call that rings or is connected. During an attended transfer, the controls act on the consultation call. */
 export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call: CallState }): ReactElement {
   const isMonitoring = monitoringOf(call, useFeatureCodes().of("monitor")) !== undefined;
@@ -115,22 +137,16 @@ export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call
     <Stack gap="xs">
       {consultation && (
         <Text size="sm" c="dimmed" ta="center">
-          {t("{call} is on hold.", { call: partyLabel(call) })}
+          {isThreeWay(consultation)
+            ? t("In a conference with {call}", { call: partyLabel(call) })
+            : t("{call} is on hold.", { call: partyLabel(call) })}
         </Text>
       )}
       <Party call={active} isDraggable={isConnected && !consultation} />
       {isConnected && <Controls call={active} canTransfer={!consultation} />}
       {isConnected && !consultation && <MoveToMobile />}
-      {consultation ? (
-        <>
-          <Button leftSection={<PhoneForwarded size={16} />} onClick={() => send({ type: "completeTransfer" })}>
-            {t("Complete transfer")}
-          </Button>
-          <Button variant="default" onClick={() => send({ type: "cancelTransfer" })}>
-            {t("Cancel transfer")}
-          </Button>
-        </>
-      ) : (
+      {consultation && <SecondCallButtons second={consultation} />}
+      {(!consultation || consultation.isMerged) && (
         <Group grow gap={6}>
           <Button
             color={HANG_UP_COLOR}

@@ -18,6 +18,8 @@ export interface CallState {
   isAnswering: boolean;
   isHeld: boolean;
   isMuted: boolean;
+  /** This second call makes a three-way call with the first, once it is connected. */
+  isMerged?: boolean;
   /** ICE has lost its connection to the node. */
   isMediaLost: boolean;
   /** The latest DTMF digits that the user has sent. */
@@ -34,7 +36,7 @@ export interface AudioGap {
 export interface PhoneState {
   isRegistered: boolean;
   call?: CallState;
-  /** The second call of an attended transfer. */
+  /** The second call of an attended transfer, or of a three-way call. */
   consultation?: CallState;
   /** The gap that the latest fault caused in the current call. */
   audioGap?: AudioGap;
@@ -43,12 +45,15 @@ export interface PhoneState {
 }
 
 export type Command =
-  | { type: "dial" | "transfer" | "consult"; number: string }
+  | { type: "dial" | "transfer" | "consult" | "addParty"; number: string }
+  | { type: "merge" }
   | { type: "dtmf"; digit: string }
   | { type: "hold" | "mute"; on: boolean }
   | { type: "answer" | "hangUp" | "completeTransfer" | "cancelTransfer" | "applyDevices" | "applyPush" | "dismiss" };
 
 export const INITIAL_STATE: PhoneState = { isRegistered: false };
+
+export const isThreeWay = (second?: CallState): boolean => second?.isMerged === true && second.phase === "connected";
 
 export const partyLabel = ({ name, number }: { name: string; number: string }): string =>
   name && name !== number ? `${name} (${formatPhone(number)})` : number && formatPhone(number);

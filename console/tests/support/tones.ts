@@ -60,6 +60,12 @@ export class Audio {
     return this.crossings.map((count) => (Math.abs(count - expected) <= 1 ? "x" : "-")).join("");
   }
 
+  /** Drops the audio that has arrived so far. */
+  forget(): this {
+    this.crossings.length = 0;
+    return this;
+  }
+
   /** Waits until this tone has played. */
   async hears(hertz: number): Promise<void> {
     await expect.poll(() => this.marks(hertz), `a tone of ${hertz} Hz`).toContain("x".repeat(TONE_PACKETS));

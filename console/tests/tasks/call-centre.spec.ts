@@ -6,8 +6,9 @@ import { SIP_PASSWORD, type Schemas, choose, expect, openPage, phoneText } from 
 import { api } from "../support/cluster.ts";
 import { type Practice, test } from "../support/practice.ts";
 import { inspect } from "../support/shot.ts";
+import type { Call } from "../support/sipAgent.ts";
 import { Softphone } from "../support/softphone.ts";
-import { toneFile } from "../support/tones.ts";
+import { Audio, toneFile } from "../support/tones.ts";
 
 const [CALLER, IMPATIENT, QUESTION_HZ] = ["+447700900123", "+447700900456", 700];
 
@@ -29,6 +30,11 @@ async function setUp({ tenant, dids }: Practice, support: Schemas["Queue"] = {})
   await api.put(`${at}/numbers/${dids.main}`, { to: { queue: "support" } });
   return at;
 }
+
+const hearEachOther = (...calls: Call[]) => Promise.all(calls.map(({ audio }) => audio.forget().hears(Audio.VOICE)));
+
+const plugIn = (practice: Practice, number: string) =>
+  practice.plugIn({ number, login: number, domain: `${practice.tenant}.example.com`, password: SIP_PASSWORD });
 
 test("an agent works by keyboard, and the supervisor's report has the day", async ({ page, practice, logIn }) => {
   test.slow();
@@ -117,14 +123,11 @@ test("an agent works by keyboard, and the supervisor's report has the day", asyn
   });
 });
 
-test("an agent at a desk phone gets a screen pop, and starts a conference", async ({ page, practice, logIn }) => {
+test("an agent at a desk phone gets a screen pop, and records", async ({ page, practice, logIn }) => {
   const { tenant, carrier, dids } = practice;
-  const at = await setUp(practice, { screen_pop: "http://127.0.0.1/crm/{queue}" });
+  await setUp(practice, { screen_pop: "http://127.0.0.1/crm/{queue}" });
   await page.context().route("**/crm/support", (route) => route.fulfill({ body: "The record" }));
-  await api.put(`${at}/rooms/huddle`, { display_name: "Huddle" });
-  const plugIn = (number: string) =>
-    practice.plugIn({ number, login: number, domain: `${tenant}.example.com`, password: SIP_PASSWORD });
-  const [ann, ben] = [await plugIn("201"), await plugIn("202")];
+  const ann = await plugIn(practice, "201");
   await logIn("user", { tenant, extension: "201" });
   await page.evaluate(() => localStorage.setItem("crm-opening", "answered"));
   const [record] = await Promise.all([page.waitForEvent("popup"), carrier.call(dids.main, CALLER), ann.answer()]);
@@ -134,11 +137,81 @@ test("an agent at a desk phone gets a screen pop, and starts a conference", asyn
   await button(barOf(page), "Record").click();
   await expect(barOf(page)).toContainText("Recording on");
   await page.keyboard.press("Alt+c");
+  await expect(page.getByRole("dialog")).toContainText("Use that phone's conference key");
+});
+
+test("a conference keeps the queue call, which ends with its survey", async ({ page, practice, logIn }) => {
+  const { tenant, carrier, dids } = practice;
+  await setUp(practice, { survey: "question" });
+  const [phone, ben] = [new Softphone(page), await plugIn(practice, "202")];
+  await logIn("user", { tenant, extension: "201" });
+  await phone.shows("Ready");
+  const [call] = await Promise.all([carrier.call(dids.main, CALLER), phone.answer()]);
+  // A muted agent must not silence the others.
+  await phone.press("Mute");
+  await expect(group(barOf(page), "Current call")).toBeVisible();
+  await page.keyboard.press("Alt+c");
   await choose(page.getByRole("dialog"), "Colleague", "Ben");
-  await inspect(page, "conference");
   await button(page, "Start conference").click();
-  await Promise.all([ann.answer(), ben.answer()]);
-  await expect.poll(async () => (await api.get<Schemas["Room"]>(`${at}/rooms/huddle`)).present).toHaveLength(3);
+  const colleague = await ben.answer();
+  await hearEachOther(call, colleague);
+  await expect(button(phone.panel, "Unmute")).toBeVisible();
+  await inspect(page, "conference");
+
+  await phone.panel.getByRole("button", { name: /^Remove / }).click();
+  await ben.receives("BYE");
+  await expect(group(barOf(page), "Current call")).toBeVisible();
+  await phone.press("Hang up");
+  await call.audio.hears(QUESTION_HZ);
+});
+
+test("a consultation becomes a conference, which outlasts a reload and its host", async ({ page, practice, logIn }) => {
+  const { tenant, carrier, dids } = practice;
+  await setUp(practice);
+  const [phone, ben] = [new Softphone(page), await plugIn(practice, "202")];
+  await logIn("user", { tenant, extension: "201" });
+  await phone.shows("Ready");
+  const [call] = await Promise.all([carrier.call(dids.main, CALLER), phone.answer()]);
+  await phone.press("Transfer");
+  await phone.panel.getByRole("textbox").fill("202");
+  await phone.press("Attended transfer");
+  const colleague = await ben.answer();
+  await phone.press("Start conference");
+  await phone.press("Mute");
+  await hearEachOther(call, colleague);
+  await page.reload();
+  await phone.shows("Connected");
+  await hearEachOther(call, colleague);
+  await phone.press("Leave conference");
+  await phone.shows("Ready");
+  await hearEachOther(call, colleague);
+  await carrier.hangUp(call);
+});
+
+test("a supervisor cannot hang up another queue's call, which the usage counts", async ({ page, practice, logIn }) => {
+  const { tenant, carrier, dids } = practice;
+  await setUp(practice);
+  const ann = await plugIn(practice, "201");
+  const [call] = await Promise.all([carrier.call(dids.main, CALLER), ann.answer()]);
+  for (const [queue, buttons] of [
+    ["support", 1],
+    ["sales", 0],
+  ] as const) {
+    await logIn("supervisor", { tenant, user: { queues: [queue] }, path: `/t/${tenant}/live-calls` });
+    await expect(page.getByRole("row", { name: phoneText(CALLER) })).toBeVisible();
+    await expect(button(page, "Hang up")).toHaveCount(buttons);
+  }
+  await inspect(page, "live-calls");
+  await carrier.hangUp(call);
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/history` });
+  await expect(page.getByRole("row", { name: phoneText(CALLER) })).toBeVisible();
+  await openPage(page, "Usage");
+  const cellsOf = (name: string) => page.getByRole("row", { name }).getByRole("cell");
+  await choose(page, "Group by", "Dialled number");
+  await expect(cellsOf(phoneText(dids.main))).toContainText([/^1$/, /^1$/]);
+  await choose(page, "Group by", "Extension");
+  await expect(cellsOf("Ann")).toContainText(["Inbound", /^1$/, /^1$/]);
+  await inspect(page, "usage");
 });
 
 test("a wall shows 50 agents without a login, until it is revoked", async ({ page, browser, practice, logIn }) => {

@@ -73,7 +73,7 @@ export function QueueCall({ hasShortcuts, ...props }: CallProps & { hasShortcuts
         {call.screen_pop && <ScreenPop call={call} link={call.screen_pop} />}
       </Group>
       {call.stage !== "ringing" && <Outcome {...{ tenant, call, hasShortcuts }} codes={queue?.outcomes ?? []} />}
-      <Suspense>{isInviting && <ConferenceDialog {...props} onClose={() => setInviting(false)} />}</Suspense>
+      <Suspense>{isInviting && <ConferenceDialog tenant={tenant} onClose={() => setInviting(false)} />}</Suspense>
     </Stack>
   );
 }

@@ -43,6 +43,7 @@ export class Call {
   private stalled?: RTCSession;
   private isHangUpPending = false;
   private isEnded = false;
+  private isMixed = false;
   private holdRetry?: ReturnType<typeof setTimeout>;
 
   constructor(
@@ -118,10 +119,20 @@ export class Call {
   }
 
   setMuted(isMuted: boolean): void {
+    // JsSIP enables the track again after each re-INVITE unless it knows of the mute. A mix must stay audible.
+    if (this.session?.connection) this.session[isMuted && !this.isMixed ? "mute" : "unmute"]({ audio: true });
     this.media.setMuted(isMuted);
-    // JsSIP enables the track again after each re-INVITE unless it knows of the mute.
-    if (this.session?.connection) this.session[isMuted ? "mute" : "unmute"]({ audio: true });
     this.update({ isMuted });
+  }
+
+  /** Notes whether the call sends a mix in place of the microphone. */
+  setMixed(isMixed: boolean): void {
+    this.isMixed = isMixed;
+    if (!this.isEnded) this.setMuted(this.state.isMuted);
+  }
+
+  merge(): void {
+    this.update({ isMerged: true });
   }
 
   sendDtmf(digit: string): void {

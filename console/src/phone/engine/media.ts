@@ -16,6 +16,10 @@ export class CallMedia {
   private isMuted = false;
   private isClosed = false;
 
+  get track(): MediaStreamTrack | undefined {
+    return this.microphone?.getAudioTracks()[0];
+  }
+
   /** Opens the microphone, once. Rejects if the browser refuses. */
   async open(): Promise<MediaStream> {
     return this.microphone ?? this.use(await openMicrophone());

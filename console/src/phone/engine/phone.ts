@@ -1,4 +1,4 @@
-// The softphone: its registration, one call, and a second call for an attended transfer.
+// The softphone: its registration, one call, and a second call for an attended transfer or a three-way call.
 
 import { UA } from "jssip";
 import type { RTCSession } from "jssip/lib/RTCSession";
@@ -6,11 +6,12 @@ import type { IncomingRTCSessionEvent, OutgoingRTCSessionEvent } from "jssip/lib
 import { type Schemas, leaveNode } from "../../api";
 import { t } from "../../i18n";
 import { closeCallNotifications, pushParameters, renewSubscription } from "../push";
-import { type CallState, type Command, type PhoneState, normalizeNumber } from "../state";
+import { type CallState, type Command, type PhoneState, isThreeWay, normalizeNumber } from "../state";
 import { instanceId, lastDialled, savedCalls } from "../storage";
 import { Call, type CallEvents, newCallState } from "./call";
 import { INVALID_NUMBER, LOGIN_REFUSED, NOT_CONNECTED, describeMicrophoneError } from "./errors";
 import { GapMeter } from "./gaps";
+import { Mixer } from "./mixer";
 import { FailoverSocket } from "./socket";
 import { TonePlayer } from "./tones";
 import { transfer } from "./transfer";
@@ -23,6 +24,7 @@ export class Phone {
   private readonly agent: UA;
   private readonly socket: FailoverSocket;
   private readonly tones = new TonePlayer();
+  private readonly mixer = new Mixer();
   private readonly gaps = new GapMeter(
     () => this.publish(),
     () => void this.socket.checkNode(),
@@ -79,18 +81,27 @@ export class Phone {
     return { isRegistered, call: call?.state, consultation: consultation?.state, audioGap: this.gaps.gap, message };
   }
 
+  /** The two calls of a three-way call, or none. */
+  private get merged(): Call[] {
+    const { call, consultation } = this;
+    return call && consultation && isThreeWay(consultation.state) ? [call, consultation] : [];
+  }
+
   execute(command: Command): void {
     const { call, consultation } = this;
     const active = consultation ?? call;
+    const merged = this.merged;
     this.message = undefined;
     if (command.type === "dial") this.dial(command.number);
     if (command.type === "consult") this.consult(command.number);
+    if (command.type === "addParty") this.addParty(command.number);
+    if (command.type === "merge") consultation?.merge();
     if (command.type === "transfer") this.transfer(command.number);
     if (command.type === "completeTransfer" && consultation) this.transfer(consultation.state.target, consultation);
     if (command.type === "cancelTransfer") consultation?.hangUp();
     if (command.type === "answer") void call?.answer();
-    if (command.type === "hangUp") active?.hangUp();
-    if (command.type === "hold") active?.setHold(command.on);
+    if (command.type === "hangUp") for (const one of new Set([active, ...merged])) one?.hangUp();
+    if (command.type === "hold" && merged.length === 0) active?.setHold(command.on);
     if (command.type === "mute") active?.setMuted(command.on);
     if (command.type === "dtmf") active?.sendDtmf(command.digit);
     if (command.type === "applyDevices") this.applyDevices();
@@ -103,6 +114,7 @@ export class Phone {
     clearTimeout(this.registerRetry);
     this.agent.stop();
     this.tones.set();
+    this.mixer.set([]);
     this.gaps.watch();
   }
 
@@ -153,6 +165,21 @@ export class Phone {
     if (this.consultation) this.call.setHold(true);
   }
 
+  private addParty(text: string): void {
+    this.consult(text);
+    this.consultation?.setMuted(this.call?.state.isMuted ?? false);
+    this.consultation?.merge();
+  }
+
+  /** The panel shows the mute of the second call, so the first follows it. */
+  private mix(): void {
+    const { merged } = this;
+    const [first, second] = merged;
+    for (const call of merged) if (call.state.isHeld) call.setHold(false);
+    if (first && second && first.state.isMuted !== second.state.isMuted) first.setMuted(second.state.isMuted);
+    this.mixer.set(merged);
+  }
+
   private place(text: string): Call | undefined {
     const number = normalizeNumber(text);
     if (!number) return void this.report(INVALID_NUMBER);
@@ -169,7 +196,10 @@ export class Phone {
 
   private applyDevices(): void {
     for (const call of [this.call, this.consultation]) {
-      call?.media.applyDevices(call.session?.connection).catch((error) => this.report(describeMicrophoneError(error)));
+      call?.media.applyDevices(call.session?.connection).then(
+        () => this.mix(),
+        (error) => this.report(describeMicrophoneError(error)),
+      );
     }
   }
 
@@ -200,6 +230,7 @@ export class Phone {
   }
 
   private publish(): void {
+    this.mix();
     const active = this.consultation ?? this.call;
     const { phase, isHeld, isAnswering } = active?.state ?? {};
     this.socket.isInCall = this.call?.state.phase === "connected";
