@@ -2,7 +2,7 @@
 
 import { FileText } from "lucide-react";
 import type { ReactNode } from "react";
-import { useGet } from "../api";
+import { useAll, useAllows, useGet } from "../api";
 import { locale, t } from "../i18n";
 import { DataTable, TextLink, formatAmount, formatDate, tenantPath } from "../kit";
 import { tenantName } from "../kit/names";
@@ -56,10 +56,17 @@ const taxes = ({ net, tax, tax_percent: rate, currency }: Invoice) =>
     </>
   );
 
+/** Shows nothing for an issuer that the session cannot read, such as the provider's on a reseller's own invoice. */
+function IssuedBy({ name }: { name: string }) {
+  const issuers = useAll("/v1/issuers", { enabled: useAllows("GET /v1/issuers"), live: false }).data;
+  const issuer = issuers?.find((one) => one.name === name);
+  return issuer && t("Issued by {issuer}", { issuer: issuer.postal_address?.name || issuer.address?.[0] || name });
+}
+
 const customer = ({ tenant, issuer }: Invoice) => (
   <>
     <TextLink href={tenantPath(tenant)}>{tenantName(tenant)}</TextLink>
-    <Detail>{issuer && t("Issued by {issuer}", { issuer })}</Detail>
+    <Detail>{issuer && <IssuedBy name={issuer} />}</Detail>
   </>
 );
 

@@ -1,12 +1,13 @@
 // Every change of an account's balance.
 
 import { Button, Text } from "@mantine/core";
+import { useQuery } from "@tanstack/react-query";
 import { ReceiptText } from "lucide-react";
 import { useState } from "react";
-import { type Schemas, useSession } from "../../api";
+import { type Schemas, api, useAllows, useSession } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, TextLink, formatAmount, formatDateTime, formatMoney, formatPhone, humanize } from "../../kit";
-import { tenantPath } from "../../kit";
+import { formatDuration, tenantPath } from "../../kit";
 import { May } from "../../kit/rights";
 import { RerateDialog } from "./RerateDialog";
 
@@ -42,11 +43,29 @@ function authorOf({ author }: Entry): string {
   return kind === "token" ? t("API token {name}", { name }) : t("Automatic");
 }
 
+/** Names the call by its CDR, unless that has expired, is another tenant's, or cannot be read. */
+function CallLink({ tenant, id }: { tenant: string; id: string }) {
+  const [call] = id.split("-");
+  const { data } = useQuery({
+    queryKey: ["ledger call", tenant, call],
+    queryFn: () => api.get("/v1/tenants/{tenant}/cdrs", { path: { tenant }, query: { call } }).catch(() => null),
+    enabled: useAllows("GET /v1/tenants/{tenant}/cdrs"),
+    meta: { constant: true },
+    refetchOnWindowFocus: false,
+  });
+  const cdr = data?.items.find((one) => one.id === id);
+  return (
+    <TextLink href={tenantPath(tenant, "calls", call)}>
+      {cdr ? `${formatPhone(cdr.from)} → ${formatPhone(cdr.to)} · ${formatDuration(cdr.duration_s)}` : t("Show call")}
+    </TextLink>
+  );
+}
+
 function Details({ tenant, entry: { reason, cdr } }: { tenant: string; entry: Entry }) {
   return (
     <>
       {reason && `${reason.replace(/\+\d{7,}/g, (number) => formatPhone(number))} `}
-      {cdr && <TextLink href={tenantPath(tenant, "calls", cdr.split("-")[0])}>{t("Show call")}</TextLink>}
+      {cdr && <CallLink tenant={tenant} id={cdr} />}
     </>
   );
 }
