@@ -7,6 +7,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { TANDEM_URL, test as base, expect, unique } from "../fixtures";
+import { shot } from "../support/shot";
 import { LOOPBACK, freePort, startSipp } from "./sipp";
 
 const MAIL_SERVER = fileURLToPath(new URL("../../../tests/data/mail_server.py", import.meta.url));
@@ -109,4 +110,18 @@ test("a company goes from /signup to a ringing phone", async ({ page, mails, cal
   // `tests/end-to-end` looks for this line.
   else process.stdout.write("the time limits have slack\n");
   await expect.poll(mails).toContain("Subject: Payment of GBP 37.50 received");
+
+  await test.step("a mailbox's unconfirmed address gets a link", async () => {
+    const [note, address] = [page.getByRole("note"), `office@${company}.example`];
+    await page.goto(`/t/${company}/mailboxes/~new`);
+    await page
+      .getByRole("combobox", { name: "E-mail addresses" })
+      .pressSequentially(`ann@${company}.example\n${address}\n`);
+    await expect(note.getByText("is not confirmed yet")).toHaveText([`${address} is not confirmed yet.`]);
+    await shot(page, "probation");
+    await note.getByRole("button", { name: "Send link" }).press("Enter");
+    await page.getByRole("dialog").getByRole("button", { name: "Send link" }).click();
+    await expect(page.getByText("Link sent")).toBeVisible();
+    await expect.poll(mails).toContain(address);
+  });
 });

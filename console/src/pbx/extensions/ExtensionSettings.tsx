@@ -15,7 +15,7 @@ import {
   useField,
   useForm,
 } from "../../kit";
-import { formatPhone } from "../../kit";
+import { formatPhone, useFormContext } from "../../kit";
 import { PhoneField } from "../../kit/form/PhoneField";
 import { AdminFields } from "../../kit/rights";
 import { useFeatureCodes } from "../codes/useFeatureCodes";
@@ -47,6 +47,7 @@ const MISSED = ["busy", "no_answer", "unreachable"] as const;
 
 /** Voicemail is a forwarding target. The switch leaves forwards to other targets alone. */
 function Voicemail() {
+  const { email, voicemail } = useFormContext().values as Extension;
   const { value: forward, onChange } = useField<Extension["forward"]>("forward");
   const toggle = (isOn: boolean) => {
     const [from, to] = isOn ? ["", "voicemail"] : ["voicemail", ""];
@@ -68,7 +69,7 @@ function Voicemail() {
         description={t("Receives the extension's voicemail and faxes.")}
       />
       <TagsField name="voicemail.emails" label={t("More addresses for voicemail")} placeholder={t("Add an address")} />
-      <ProbationNote />
+      <ProbationNote addresses={[email, ...(voicemail?.emails ?? [])]} />
       <AccessFields within="voicemail." />
     </Section>
   );

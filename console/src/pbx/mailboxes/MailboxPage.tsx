@@ -53,7 +53,7 @@ function MailboxForm({ mailbox }: { mailbox: SharedMailbox }): ReactElement {
           description={t("Each address gets every message.")}
           placeholder={t("Add an address")}
         />
-        <ProbationNote />
+        <ProbationNote addresses={form.values.emails ?? []} />
       </Section>
       <Section title={t("Access")}>
         <SecretField
