@@ -1,6 +1,6 @@
 import { Button } from "@mantine/core";
 import { Phone, Plus } from "lucide-react";
-import { useState } from "react";
+import { Suspense, lazy, useState } from "react";
 import { useMayAdminister, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, formatPhone, tenantPath } from "../../kit";
@@ -8,6 +8,8 @@ import { PeopleButtons } from "../people/PeopleButtons";
 import { numbersOf, useNumbers } from "../routing/numbers";
 import { EXTENSION, type Extension, RegistrationBadge } from "./extension";
 import { NewExtension } from "./NewExtension";
+
+const BulkChange = lazy(() => import("./BulkChange"));
 
 function handling({ do_not_disturb, forward }: Extension): string | undefined {
   if (forward?.always) return t("All calls to {always}", { always: formatPhone(forward.always) });
@@ -19,8 +21,12 @@ export default function ExtensionList() {
   const tenant = useTenant();
   const numbers = useNumbers().data;
   const [isAdding, setAdding] = useState(false);
+  const [isChanging, setChanging] = useState(false);
   const add = useMayAdminister(`PUT ${EXTENSION}`) && (
     <>
+      <Button variant="default" onClick={() => setChanging(true)}>
+        {t("Change several")}
+      </Button>
       <Button variant="default" leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
         {t("Add extension")}
       </Button>
@@ -60,6 +66,7 @@ export default function ExtensionList() {
         }}
       />
       {isAdding && <NewExtension onClose={() => setAdding(false)} />}
+      <Suspense>{isChanging && <BulkChange onClose={() => setChanging(false)} />}</Suspense>
     </Page>
   );
 }

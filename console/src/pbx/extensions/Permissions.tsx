@@ -14,13 +14,13 @@ const CLASSES: Record<Exclude<Schemas["NumberClass"], "stream" | "inbound">, str
   high_risk: t("High-risk countries"),
 };
 
-const RECORDING: Record<Schemas["Recorded"], string> = {
+export const RECORDING: Record<Schemas["Recorded"], string> = {
   on_demand: t("On demand, with *1"),
   always: t("All calls"),
   never: t("Never"),
 };
 
-function OutboundCalls() {
+export function OutboundCalls() {
   const { value, error, onChange } = useField<string[] | null>("allow", { label: t("Allowed destinations") });
   return (
     <>

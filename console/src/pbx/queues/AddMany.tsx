@@ -1,19 +1,12 @@
 import { Button, Group, TextInput } from "@mantine/core";
 import { useState } from "react";
 import { t } from "../../i18n";
+import { extensionsIn } from "../extensions/ranges";
 import { useExtensionNames } from "../useExtensionLabel";
-
-/** The extensions that a text such as "201-225, 230" names. */
-function named(text: string, extensions: string[]): string[] {
-  const ranges = [...text.matchAll(/(\d+)(?:\s*[-–]\s*(\d+))?/g)];
-  return extensions.filter((one) =>
-    ranges.some(([, first, last]) => (last ? Number(first) <= +one && +one <= Number(last) : first === one)),
-  );
-}
 
 export function AddMany({ present, onAdd }: { present: string[]; onAdd: (extensions: string[]) => void }) {
   const [text, setText] = useState("");
-  const found = named(text, [...(useExtensionNames()?.keys() ?? [])]).filter((one) => !present.includes(one));
+  const found = extensionsIn(text, [...(useExtensionNames()?.keys() ?? [])]).filter((one) => !present.includes(one));
   const add = (event: { preventDefault: () => void }) => {
     // Enter would submit the queue's form.
     event.preventDefault();

@@ -1,0 +1,81 @@
+// Gives one setting the same value at many extensions.
+
+import { type Schemas, apiUrl, errorText, refresh, useTenant } from "../../api";
+import { send } from "../../api/transport";
+import { t } from "../../i18n";
+import { FormDialog, NumberField, PickerField, SelectField, SwitchField, TextField, useForm } from "../../kit";
+import { PhoneField } from "../../kit/form/PhoneField";
+import { toOptions } from "../fields";
+import { useExtensionNames } from "../useExtensionLabel";
+import { EXTENSION } from "./extension";
+import { OutboundCalls, RECORDING } from "./Permissions";
+import { extensionsIn } from "./ranges";
+
+const SETTINGS = {
+  allow: t("Allowed destinations"),
+  caller_id: t("Outbound caller ID"),
+  record: t("Call recording"),
+  group: t("Pickup group"),
+  location: t("Emergency location"),
+  calls: t("Concurrent call limit"),
+  unlisted: t("Hide from dial-by-name"),
+};
+
+type Setting = keyof typeof SETTINGS;
+type Values = Pick<Schemas["Extension"], Setting> & { range?: string; setting?: Setting };
+
+/** The API keeps these settings if they are omitted. */
+const CLEARED: Values = { location: "", unlisted: false };
+
+function ValueField({ name }: { name: Setting }) {
+  const props = { name, label: SETTINGS[name], placeholder: t("Default") };
+  return {
+    allow: <OutboundCalls />,
+    caller_id: <PhoneField {...props} />,
+    record: <SelectField {...props} options={toOptions(RECORDING)} />,
+    group: <TextField {...props} />,
+    location: <PickerField {...props} kind="location" />,
+    calls: <NumberField {...props} />,
+    unlisted: <SwitchField {...props} />,
+  }[name];
+}
+
+/** Stops at the first refusal, because the others would mostly get the same. */
+async function patchAll(tenant: string, numbers: string[], body: object): Promise<void> {
+  for (const [done, key] of numbers.entries()) {
+    await send(apiUrl(EXTENSION, { path: { tenant, key } }), { method: "PATCH", body }).catch((error: unknown) => {
+      const progress = t("Stopped at extension {key}, with {done} of {total} changed.", {
+        key,
+        done,
+        total: numbers.length,
+      });
+      throw new Error(`${progress} ${errorText(error)}`);
+    });
+  }
+}
+
+export default function BulkChange({ onClose }: { onClose: () => void }) {
+  const tenant = useTenant();
+  const all = [...(useExtensionNames()?.keys() ?? [])];
+  const form = useForm<Values>({
+    initial: {},
+    validate: ({ range = "" }) => ({ range: extensionsIn(range, all).length === 0 && t("No matches") }),
+    onSubmit: async ({ range = "", setting, ...values }) =>
+      setting &&
+      patchAll(tenant, extensionsIn(range, all), { [setting]: values[setting] ?? CLEARED[setting] ?? null }).finally(
+        refresh,
+      ),
+    success: t("Extensions changed"),
+    onSuccess: onClose,
+  });
+  const { range = "", setting } = form.values;
+  const count = extensionsIn(range, all).length;
+  const submitLabel = t("Change {count, plural, one {# extension} other {# extensions}}", { count });
+  return (
+    <FormDialog form={form} title={t("Change several")} submitLabel={submitLabel} onClose={onClose}>
+      <TextField name="range" label={t("Extensions")} placeholder="201-225, 230" required data-autofocus />
+      <SelectField name="setting" label={t("Setting")} options={toOptions(SETTINGS)} required />
+      {setting && <ValueField key={setting} name={setting} />}
+    </FormDialog>
+  );
+}
