@@ -1,7 +1,9 @@
 // Checks that several forms share. Each returns a message, or false if the value is valid or empty.
 
+import { t } from "../i18n";
+
 export const badAmount = (amount?: string | null) =>
-  !!amount && !/^\d+(\.\d{1,6})?$/.test(amount) && "Enter an amount such as 0.012, with up to six decimal places.";
+  !!amount && !/^\d+(\.\d{1,6})?$/.test(amount) && t("Enter an amount such as 0.012, with up to six decimal places.");
 
 /** "Voxbeam UK" as "voxbeam-uk". The server accepts no capitals in a name. */
 export const tidyName = (name = "") =>
@@ -14,4 +16,4 @@ export const tidyName = (name = "") =>
 export const tidyPrefix = (prefix: string) => prefix.replace(/\s/g, "").replace(/^(00)?(?=[1-9]\d*$)/, "+");
 
 export const badName = (name?: string | null) =>
-  !!name && !/^[a-z0-9-]{1,63}$/.test(tidyName(name)) && "Use lower-case letters, digits and hyphens, up to 63.";
+  !!name && !/^[a-z0-9-]{1,63}$/.test(tidyName(name)) && t("Use lower-case letters, digits and hyphens, up to 63.");

@@ -1,4 +1,5 @@
 import { ArrowLeftRight, Cable, MapPin, TableProperties } from "lucide-react";
+import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 
 export const routes: PageRoute[] = [
@@ -6,7 +7,7 @@ export const routes: PageRoute[] = [
     path: "/trunks",
     needs: "GET /v1/trunks",
     load: () => import("./trunks/TrunkList"),
-    nav: { group: "carriers", label: "Trunks", icon: Cable, order: 10 },
+    nav: { group: "carriers", label: t("Trunks"), icon: Cable, order: 10 },
   },
   { path: "/trunks/new", needs: "PUT /v1/trunks/{key}", load: () => import("./trunks/NewTrunk") },
   { path: "/trunks/:name", needs: "GET /v1/trunks/{key}", load: () => import("./trunks/TrunkPage") },
@@ -16,7 +17,7 @@ export const routes: PageRoute[] = [
     path: "/rate-decks",
     needs: "GET /v1/rate-decks",
     load: () => import("./decks/DeckList"),
-    nav: { group: "carriers", label: "Rate decks", icon: TableProperties, order: 20 },
+    nav: { group: "carriers", label: t("Rate decks"), icon: TableProperties, order: 20 },
   },
   { path: "/rate-decks/:name", needs: "GET /v1/rate-decks/{key}", load: () => import("./decks/DeckPage") },
   {
@@ -28,12 +29,12 @@ export const routes: PageRoute[] = [
     path: "/exchange-rates",
     needs: "GET /v1/exchange-rates",
     load: () => import("./ExchangeRates"),
-    nav: { group: "carriers", label: "Exchange rates", icon: ArrowLeftRight, order: 30 },
+    nav: { group: "carriers", label: t("Exchange rates"), icon: ArrowLeftRight, order: 30 },
   },
   {
     path: "/area-codes",
     needs: "GET /v1/area-codes",
     load: () => import("./AreaCodes"),
-    nav: { group: "carriers", label: "US area codes", icon: MapPin, order: 40 },
+    nav: { group: "carriers", label: t("US area codes"), icon: MapPin, order: 40 },
   },
 ];

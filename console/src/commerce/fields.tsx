@@ -32,7 +32,7 @@ export function KindControl({ label, labels, ...props }: KindProps) {
 
 /** A stored secret stays unless it is typed again. `isNeeded` is for a new resource, or one whose URL has changed. */
 export function StoredSecretField({ isNeeded, ...props }: { name: string; label: string; isNeeded: boolean }) {
-  return <SecretField {...props} required={isNeeded} placeholder={isNeeded ? undefined : "Unchanged"} />;
+  return <SecretField {...props} required={isNeeded} placeholder={isNeeded ? undefined : t("Unchanged")} />;
 }
 
 /** Whether the form's `url` differs from the one that it opened with. The server then drops the stored secrets. */
@@ -43,16 +43,16 @@ export function useIsUrlChanged(): boolean {
 }
 
 export const ApiUrlField = ({ fallback }: { fallback: string }) => (
-  <TextField name="url" label="API URL" placeholder={fallback} description="Set it only for another server." />
+  <TextField name="url" label="API URL" placeholder={fallback} description={t("Set it only for another server.")} />
 );
 
 export const PrefixesField = (props: { description: string }) => (
-  <TagsField name="prefixes" label="Prefixes" placeholder="+44" {...props} />
+  <TagsField name="prefixes" label={t("Prefixes")} placeholder="+44" {...props} />
 );
 
 export function prefixesError(prefixes: string[] = []): string | false {
   const bad = prefixes.find((prefix) => !/^\+\d{0,15}$/.test(prefix));
-  return bad !== undefined && `${bad} is not a plus sign and digits, such as +44.`;
+  return bad !== undefined && t("{bad} is not a plus sign and digits, such as +44.", { bad });
 }
 
-export const agingError = (days = 0) => days > 3650 && "Enter up to 3,650 days.";
+export const agingError = (days = 0) => days > 3650 && t("Enter up to 3,650 days.");

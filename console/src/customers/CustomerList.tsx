@@ -4,6 +4,7 @@ import { Button, Group } from "@mantine/core";
 import { Building2, Plus, ShieldCheck, Wallet } from "lucide-react";
 import { Link } from "wouter";
 import { type Schemas, useAll, useSession } from "../api";
+import { t } from "../i18n";
 import { DataTable, Page, PageTabs, StatusBadge, formatAmount, formatNumber, humanize, tenantPath } from "../kit";
 import { labelOf, tenantName } from "../kit/names";
 import { May } from "../kit/rights";
@@ -14,7 +15,7 @@ import { StandingBadge } from "./standing/StandingBadge";
 const newCustomer = (
   <May to="PUT /v1/tenants/{tenant}">
     <Button component={Link} href="/customers/new" leftSection={<Plus size={16} />}>
-      Add customer
+      {t("Add customer")}
     </Button>
   </May>
 );
@@ -25,13 +26,13 @@ function Status(props: { customer: Customer; account?: Schemas["AccountView"]; i
   const standing = account?.standing ?? "active";
   return (
     <Group gap={4}>
-      {customer.staged && <StatusBadge tone="info">Staged</StatusBadge>}
+      {customer.staged && <StatusBadge tone="info">{t("Staged")}</StatusBadge>}
       {standing !== "active" && <StandingBadge standing={standing} />}
-      {isBlocked && <StatusBadge tone="bad">Fraud block</StatusBadge>}
-      {tone && <StatusBadge tone={tone}>{tone === "bad" ? "No credit" : "Low balance"}</StatusBadge>}
-      {!customer.account && <StatusBadge>Not charged</StatusBadge>}
+      {isBlocked && <StatusBadge tone="bad">{t("Fraud block")}</StatusBadge>}
+      {tone && <StatusBadge tone={tone}>{tone === "bad" ? t("No credit") : t("Low balance")}</StatusBadge>}
+      {!customer.account && <StatusBadge>{t("Not charged")}</StatusBadge>}
       {account && !tone && isBlocked === false && standing === "active" && !customer.staged && (
-        <StatusBadge tone="good">Active</StatusBadge>
+        <StatusBadge tone="good">{t("Active")}</StatusBadge>
       )}
     </Group>
   );
@@ -51,44 +52,44 @@ function Customers() {
   return (
     <DataTable
       list="/v1/tenants"
-      label="Customers"
-      search="Name, domain or plan"
+      label={t("Customers")}
+      search={t("Name, domain or plan")}
       defaultSort="name"
       query={{ filter: role === "reseller" ? `reseller:${tenant}` : undefined }}
       csv={["name", "domain", "timezone", "currency", "reseller", "account.rate_deck", "account.plans", "display_name"]}
       rowKey={(customer) => customer.name}
       rowHref={(customer) => tenantPath(customer.name ?? "")}
       columns={[
-        { header: "Customer", sort: "name", cell: labelOf },
-        { header: "Status", cell: status },
-        { header: "Plan", secondary: true, cell: (customer) => customer.account?.plans?.map(planTitle).join(", ") },
+        { header: t("Customer"), sort: "name", cell: labelOf },
+        { header: t("Status"), cell: status },
+        { header: t("Plan"), secondary: true, cell: (customer) => customer.account?.plans?.map(planTitle).join(", ") },
         role === "operator" && {
-          header: "Reseller",
+          header: t("Reseller"),
           sort: "reseller",
           secondary: true,
           cell: (one) => tenantName(one.reseller),
         },
         {
-          header: "Phones",
+          header: t("Phones"),
           sort: "registrations",
           align: "right",
           secondary: true,
           cell: (one) => formatNumber(one.registrations),
         },
         {
-          header: "Live calls",
+          header: t("Live calls"),
           sort: "calls",
           align: "right",
           secondary: true,
           cell: (one) => formatNumber(one.calls),
         },
-        { header: "Call charges this month", align: "right", cell: amount("spent_this_month") },
-        { header: "Balance", align: "right", cell: amount("balance") },
+        { header: t("Call charges this month"), align: "right", cell: amount("spent_this_month") },
+        { header: t("Balance"), align: "right", cell: amount("balance") },
       ]}
       empty={{
         icon: Building2,
-        title: "No customers yet",
-        description: "The wizard sets up a customer with its plan, credit, extensions and administrator.",
+        title: t("No customers yet"),
+        description: t("The wizard sets up a customer with its plan, credit, extensions and administrator."),
         action: newCustomer,
       }}
     />
@@ -96,11 +97,11 @@ function Customers() {
 }
 
 const AMOUNTS = [
-  ["Balance", "balance"],
-  ["Reserved", "reserved"],
-  ["Credit limit", "credit_limit"],
-  ["Call charges today", "spent_today"],
-  ["Call charges this month", "spent_this_month"],
+  [t("Balance"), "balance"],
+  [t("Reserved"), "reserved"],
+  [t("Credit limit"), "credit_limit"],
+  [t("Call charges today"), "spent_today"],
+  [t("Call charges this month"), "spent_this_month"],
 ] as const;
 
 const STANDINGS = ["active", "restricted", "suspended", "terminated"].map((value) => ({
@@ -112,20 +113,20 @@ const Balances = () => (
   <DataTable
     id="balances"
     list="/v1/accounts"
-    label="Balances"
-    search="Customer"
+    label={t("Balances")}
+    search={t("Customer")}
     defaultSort="balance"
-    filters={[{ field: "standing", label: "Standing", options: STANDINGS }]}
+    filters={[{ field: "standing", label: t("Standing"), options: STANDINGS }]}
     rowKey={(account) => account.tenant}
     rowHref={(account) => tenantPath(account.tenant)}
     columns={[
-      { header: "Customer", sort: "tenant", cell: (account) => tenantName(account.tenant) },
+      { header: t("Customer"), sort: "tenant", cell: (account) => tenantName(account.tenant) },
       {
-        header: "Standing",
+        header: t("Standing"),
         sort: "standing",
         cell: (account) => <StandingBadge standing={account.standing ?? "active"} />,
       },
-      { header: "Rate deck", sort: "rate_deck", secondary: true, cell: (account) => account.rate_deck },
+      { header: t("Rate deck"), sort: "rate_deck", secondary: true, cell: (account) => account.rate_deck },
       ...AMOUNTS.map(([header, field]) => ({
         header,
         sort: field,
@@ -135,8 +136,8 @@ const Balances = () => (
     ]}
     empty={{
       icon: Wallet,
-      title: "No accounts yet",
-      description: "A customer that is charged for calls has a balance.",
+      title: t("No accounts yet"),
+      description: t("A customer that is charged for calls has a balance."),
     }}
   />
 );
@@ -145,16 +146,16 @@ const Blocks = () => (
   <DataTable
     id="blocks"
     list="/v1/blocks"
-    label="Fraud blocks"
-    search="Customer or extension"
+    label={t("Fraud blocks")}
+    search={t("Customer or extension")}
     defaultSort="-since"
     rowKey={(block) => `${block.tenant} ${block.extension}`}
     rowHref={(block) => tenantPath(block.tenant)}
-    columns={[{ header: "Customer", sort: "tenant", cell: (block) => tenantName(block.tenant) }, ...BLOCK_COLUMNS]}
+    columns={[{ header: t("Customer"), sort: "tenant", cell: (block) => tenantName(block.tenant) }, ...BLOCK_COLUMNS]}
     empty={{
       icon: ShieldCheck,
-      title: "No extension is blocked",
-      description: "Fraud detection blocks the outbound calls of an extension that reaches one of its thresholds.",
+      title: t("No extension is blocked"),
+      description: t("Fraud detection blocks the outbound calls of an extension that reaches one of its thresholds."),
     }}
   />
 );
@@ -163,13 +164,13 @@ export default function CustomerList() {
   const { role, tenant } = useSession();
   const ownAccount = role === "reseller" && tenant && (
     <Button component={Link} href={tenantPath(tenant)} variant="default">
-      Your own account
+      {t("Your own account")}
     </Button>
   );
   return (
     <Page
-      title="Customers"
-      description="Your customers, with their plans, spending and balances."
+      title={t("Customers")}
+      description={t("Your customers, with their plans, spending and balances.")}
       actions={
         <>
           {ownAccount}
@@ -179,9 +180,9 @@ export default function CustomerList() {
     >
       <PageTabs
         tabs={[
-          { value: "all", label: "All customers", content: <Customers /> },
-          { value: "balances", label: "Balances", content: <Balances /> },
-          { value: "blocks", label: "Fraud blocks", content: <Blocks /> },
+          { value: "all", label: t("All customers"), content: <Customers /> },
+          { value: "balances", label: t("Balances"), content: <Balances /> },
+          { value: "blocks", label: t("Fraud blocks"), content: <Blocks /> },
         ]}
       />
     </Page>

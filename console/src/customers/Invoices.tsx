@@ -1,5 +1,6 @@
 import { Group, TextInput } from "@mantine/core";
 import { useState } from "react";
+import { t } from "../i18n";
 import { Page } from "../kit";
 import { InvoiceTable } from "./InvoiceTable";
 
@@ -17,20 +18,23 @@ export default function Invoices() {
   const period = { since: dateOf(first), until: dateOf(last, 1) };
   const whyEmpty =
     period.since || period.until
-      ? "None is dated in this period."
-      : "After each month, every customer with charges and an invoice issuer gets one.";
+      ? t("None is dated in this period.")
+      : t("After each month, every customer with charges and an invoice issuer gets one.");
   return (
-    <Page title="Invoices" description="Your customers' monthly invoices and credit notes, and whether they are paid.">
+    <Page
+      title={t("Invoices")}
+      description={t("Your customers' monthly invoices and credit notes, and whether they are paid.")}
+    >
       <Group>
         <TextInput
           type="date"
-          label="Dated from"
+          label={t("Dated from")}
           value={first}
           onChange={({ currentTarget }) => setFirst(currentTarget.value)}
         />
         <TextInput
           type="date"
-          label="Dated up to"
+          label={t("Dated up to")}
           value={last}
           onChange={({ currentTarget }) => setLast(currentTarget.value)}
         />

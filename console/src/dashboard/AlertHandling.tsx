@@ -2,6 +2,7 @@
 
 import { Button, Stack, Text } from "@mantine/core";
 import { api } from "../api";
+import { t } from "../i18n";
 import { formatDateTime, useAction } from "../kit";
 import { Author } from "../system/access/Author";
 import type { Alert } from "./alerts";
@@ -11,12 +12,13 @@ export function Handling({ alert: { acknowledged_by, silenced_until } }: { alert
     <>
       {acknowledged_by && (
         <Text size="xs" c="dimmed" mt={4}>
-          Acknowledged by <Author principal={acknowledged_by} />
+          {`${t("Acknowledged by")} `}
+          <Author principal={acknowledged_by} />
         </Text>
       )}
       {silenced_until && (
         <Text size="xs" c="dimmed" mt={4}>
-          Silenced until {formatDateTime(silenced_until)}
+          {t("Silenced until {silencedUntil}", { silencedUntil: formatDateTime(silenced_until) })}
         </Text>
       )}
     </>
@@ -25,10 +27,10 @@ export function Handling({ alert: { acknowledged_by, silenced_until } }: { alert
 
 function AcknowledgeButton({ id }: { id: number }) {
   const acknowledge = () => api.post("/v1/alerts/history/{id}/acknowledge", { path: { id } });
-  const { run, isPending } = useAction(acknowledge, { success: "Alert acknowledged" });
+  const { run, isPending } = useAction(acknowledge, { success: t("Alert acknowledged") });
   return (
     <Button size="xs" variant="default" loading={isPending} onClick={() => run()}>
-      Acknowledge
+      {t("Acknowledge")}
     </Button>
   );
 }
@@ -40,7 +42,7 @@ export function HandlingButtons({ alert, onSilence }: { alert: Alert; onSilence:
       {!!alert.id && !alert.acknowledged_by && <AcknowledgeButton id={alert.id} />}
       {alert.kind !== "emergency_call_failed" && (
         <Button size="xs" variant="default" onClick={onSilence}>
-          Silence
+          {t("Silence")}
         </Button>
       )}
     </Stack>

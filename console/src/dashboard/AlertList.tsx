@@ -2,6 +2,7 @@ import { Code, Text } from "@mantine/core";
 import { ShieldCheck } from "lucide-react";
 import { useState } from "react";
 import { useAllows } from "../api";
+import { t } from "../i18n";
 import { DataTable, Page, PageTabs, formatRelative, useNow, withCode } from "../kit";
 import { Handling, HandlingButtons } from "./AlertHandling";
 import { AlertHistory } from "./AlertHistory";
@@ -17,7 +18,9 @@ const details = (alert: Alert) => (
     {withCode(alert.message)}
     {!!alert.hold_minutes && (
       <Text size="xs" c="dimmed" mt={4}>
-        Stays listed for {alert.hold_minutes} min after it last happened, even if the cause is fixed.
+        {t("Stays listed for {holdMinutes} min after it last happened, even if the cause is fixed.", {
+          holdMinutes: alert.hold_minutes,
+        })}
       </Text>
     )}
     <Handling alert={alert} />
@@ -33,22 +36,22 @@ function ActiveAlerts({ isOperator }: { isOperator: boolean }) {
     <>
       <DataTable
         list="/v1/alerts"
-        label="Alerts"
+        label={t("Alerts")}
         filters={[SEVERITY_FILTER]}
         rowKey={keyOf}
         rowHref={causePath}
         columns={[
-          { header: "Alert", cell: titleOf },
-          { header: "Severity", cell: (alert) => <Severity alert={alert} /> },
-          { header: "Details", cell: details },
-          isOperator && { header: "Runbook", cell: runbookCommand },
-          { header: "Since", sort: "since", cell: ({ since }) => formatRelative(since, now) },
+          { header: t("Alert"), cell: titleOf },
+          { header: t("Severity"), cell: (alert) => <Severity alert={alert} /> },
+          { header: t("Details"), cell: details },
+          isOperator && { header: t("Runbook"), cell: runbookCommand },
+          { header: t("Since"), sort: "since", cell: ({ since }) => formatRelative(since, now) },
           isOperator && { header: "", cell: buttons },
         ]}
         empty={{
           icon: ShieldCheck,
-          title: "No alerts",
-          description: "Outages, suspected toll fraud, low balances and overdue invoices appear here.",
+          title: t("No alerts"),
+          description: t("Outages, suspected toll fraud, low balances and overdue invoices appear here."),
         }}
       />
       {toSilence && <SilenceDialog alert={toSilence} onClose={() => setToSilence(undefined)} />}
@@ -60,15 +63,17 @@ export default function AlertList() {
   const [isOperator, hasHistory] = [useAllows("POST /v1/alerts/silences"), useAllows("GET /v1/alerts/history")];
   const active = <ActiveAlerts isOperator={isOperator} />;
   const tabs = [
-    { value: "active", label: "Active", content: active },
-    { value: "history", label: "History", content: <AlertHistory /> },
-    isOperator && { value: "silences", label: "Silences", content: <AlertSilences /> },
-    isOperator && { value: "thresholds", label: "Thresholds", content: <AlertThresholds /> },
+    { value: "active", label: t("Active"), content: active },
+    { value: "history", label: t("History"), content: <AlertHistory /> },
+    isOperator && { value: "silences", label: t("Silences"), content: <AlertSilences /> },
+    isOperator && { value: "thresholds", label: t("Thresholds"), content: <AlertThresholds /> },
   ];
   return (
     <Page
-      title="Alerts"
-      description="An alert disappears when its cause is fixed. One that reports a past event stays for up to an hour."
+      title={t("Alerts")}
+      description={t(
+        "An alert disappears when its cause is fixed. One that reports a past event stays for up to an hour.",
+      )}
     >
       {hasHistory ? <PageTabs tabs={tabs} /> : active}
     </Page>

@@ -1,6 +1,7 @@
 import { SimpleGrid, Text } from "@mantine/core";
 import { useGet, useIsLimited, useMay } from "../api";
-import { Loaded, Page, Section, TextLink, plural } from "../kit";
+import { rich, t } from "../i18n";
+import { Loaded, Page, Section, TextLink } from "../kit";
 import { ClusterBadges, ClusterMap } from "../system/cluster/ClusterMap";
 import { CallsChart, MoneyChart } from "./charts";
 import { GettingStarted } from "./GettingStarted";
@@ -16,8 +17,20 @@ function Now() {
   const total = (count: "calls" | "registrations") => nodes.reduce((sum, node) => sum + node[count], 0);
   return (
     <>
-      <TextLink href="/live-calls">{plural(total("calls"), "active call")}</TextLink> and{" "}
-      <TextLink href="/registrations">{plural(total("registrations"), "registered phone")}</TextLink>
+      {rich("{value} and {value2}", {
+        value: (
+          <TextLink href="/live-calls">
+            {t("{count, plural, one {# active call} other {# active calls}}", { count: total("calls") })}
+          </TextLink>
+        ),
+        value2: (
+          <TextLink href="/registrations">
+            {t("{count, plural, one {# registered phone} other {# registered phones}}", {
+              count: total("registrations"),
+            })}
+          </TextLink>
+        ),
+      })}
     </>
   );
 }
@@ -28,12 +41,12 @@ function Cluster() {
     <>
       {query.data && <ClusterBadges cluster={query.data} />}
       <Text size="sm" ml="xs">
-        <TextLink href="/cluster">Manage nodes</TextLink>
+        <TextLink href="/cluster">{t("Manage nodes")}</TextLink>
       </Text>
     </>
   );
   return (
-    <Section title="Cluster" actions={actions}>
+    <Section title={t("Cluster")} actions={actions}>
       <Loaded query={query}>{(cluster) => <ClusterMap cluster={cluster} />}</Loaded>
     </Section>
   );
@@ -46,7 +59,11 @@ export default function Dashboard() {
   const traffic = useTraffic(period.step, period);
   const sales = useSales(period).data;
   return (
-    <Page title="Dashboard" description={isOperator ? <Now /> : "Your customers' calls."} actions={<PeriodSwitch />}>
+    <Page
+      title={t("Dashboard")}
+      description={isOperator ? <Now /> : t("Your customers' calls.")}
+      actions={<PeriodSwitch />}
+    >
       {isOperator && !isLimited && <GettingStarted />}
       <TopAlerts />
       <Loaded query={traffic}>

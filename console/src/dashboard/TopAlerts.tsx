@@ -1,6 +1,7 @@
 import { Text } from "@mantine/core";
 import { ChevronRight } from "lucide-react";
 import { Link } from "wouter";
+import { t } from "../i18n";
 import { ErrorAlert, Section, TextLink, formatRelative, useNow, withCode } from "../kit";
 import { Severity, causePath, keyOf, useTopAlerts } from "./alerts";
 import classes from "./dashboard.module.css";
@@ -8,14 +9,16 @@ import classes from "./dashboard.module.css";
 export function TopAlerts() {
   const { data, error } = useTopAlerts();
   const now = useNow(10_000);
-  if (!data?.items.length) return <ErrorAlert error={error} title="The alerts could not be loaded" />;
+  if (!data?.items.length) return <ErrorAlert error={error} title={t("The alerts could not be loaded")} />;
   const all = (
     <Text size="sm">
-      <TextLink href="/alerts">{data.next_cursor ? `All ${data.total} alerts` : "All alerts"}</TextLink>
+      <TextLink href="/alerts">
+        {data.next_cursor ? t("All {total} alerts", { total: data.total }) : t("All alerts")}
+      </TextLink>
     </Text>
   );
   return (
-    <Section title="Alerts" actions={all}>
+    <Section title={t("Alerts")} actions={all}>
       <div>
         {data.items.map((alert) => (
           <Link key={keyOf(alert)} href={causePath(alert)} className={classes.row}>

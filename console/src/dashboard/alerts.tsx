@@ -2,6 +2,7 @@
 
 import { type Schemas, useGet } from "../api";
 import { trunkPath } from "../carriers/paths";
+import { t } from "../i18n";
 import { StatusBadge, humanize, tenantPath } from "../kit";
 
 export type Alert = Schemas["AlertView"];
@@ -53,53 +54,56 @@ const integration: Target = (alert) => {
 };
 
 const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
-  emergency_call_failed: ["Emergency call failed", ofTenant("emergency")],
-  emergency_call_flood: ["Many emergency calls", ofTenant("emergency")],
-  emergency_address_unregistered: ["Emergency address not registered", ofTenant("numbers")],
-  no_quorum: ["No quorum", cluster],
-  survival_mode: ["Survival mode", cluster],
-  no_node_ready: ["No node accepts calls", cluster],
-  node_down: ["Node down", cluster],
-  public_address_unreachable: ["Public address unreachable", cluster],
-  calls_failing: ["Calls failing", trunkOrCluster],
-  calls_silent: ["Calls without audio", trunkOrCluster],
-  registrations_falling: ["Registrations falling", trunkOrCluster],
-  node_disk: ["Disk problem", cluster],
-  disk_low: ["Low disk space", cluster],
-  audio_at_risk: ["Audio at risk", cluster],
-  node_overloaded: ["Node overloaded", cluster],
-  certificate_expiring: ["Certificate", certificate],
-  clock_skew: ["Clock or cluster time wrong", cluster],
-  data_damaged: ["Damaged data", cluster],
-  books_differ: ["Ledger does not reconcile", cluster],
-  cluster_forked: ["Cluster forked", cluster],
-  state_diverged: ["Replicas differ", cluster],
-  apply_failed: ["Raft log entry failed", cluster],
-  job_failing: ["Background job failing", cluster],
-  calls_lost: ["Calls lost", cluster],
-  takeover_silent: ["No audio after a takeover", cluster],
-  audio_lost: ["Recording or prompt lost", cluster],
-  message_lost: ["Message not delivered", cluster],
-  money_at_risk: ["Charges may be wrong", cluster],
-  internal_error: ["Internal error", cluster],
-  trunk_down: ["Trunk down", trunk],
-  trunk_unregistered: ["Trunk not registered", trunk],
-  trunk_demoted: ["Poor trunk quality", trunk],
-  fraud_block: ["Suspected toll fraud", ofTenant()],
-  spend_limit: ["Spend limit reached", ofTenant()],
-  spend_cap: ["Spend cap reached", () => "/settings?tab=caps"],
-  low_balance: ["Low balance", ofTenant()],
-  invoice_overdue: ["Invoice overdue", (alert) => `${ofTenant()(alert)}?tab=invoices`],
-  port_action_required: ["Port order needs action", subjectIn("port-orders")],
-  task_failing: ["Task failing", () => "/tasks"],
-  integration_failing: ["Integration failing", integration],
-  deliveries_skipped: ["Deliveries skipped", ({ tenant }) => `${tenant ? tenantPath(tenant) : ""}/skipped-deliveries`],
-  feed_backlog: ["CDR feed backlog", () => "/settings?tab=feeds"],
+  emergency_call_failed: [t("Emergency call failed"), ofTenant("emergency")],
+  emergency_call_flood: [t("Many emergency calls"), ofTenant("emergency")],
+  emergency_address_unregistered: [t("Emergency address not registered"), ofTenant("numbers")],
+  no_quorum: [t("No quorum"), cluster],
+  survival_mode: [t("Survival mode"), cluster],
+  no_node_ready: [t("No node accepts calls"), cluster],
+  node_down: [t("Node down"), cluster],
+  public_address_unreachable: [t("Public address unreachable"), cluster],
+  calls_failing: [t("Calls failing"), trunkOrCluster],
+  calls_silent: [t("Calls without audio"), trunkOrCluster],
+  registrations_falling: [t("Registrations falling"), trunkOrCluster],
+  node_disk: [t("Disk problem"), cluster],
+  disk_low: [t("Low disk space"), cluster],
+  audio_at_risk: [t("Audio at risk"), cluster],
+  node_overloaded: [t("Node overloaded"), cluster],
+  certificate_expiring: [t("Certificate"), certificate],
+  clock_skew: [t("Clock or cluster time wrong"), cluster],
+  data_damaged: [t("Damaged data"), cluster],
+  books_differ: [t("Ledger does not reconcile"), cluster],
+  cluster_forked: [t("Cluster forked"), cluster],
+  state_diverged: [t("Replicas differ"), cluster],
+  apply_failed: [t("Raft log entry failed"), cluster],
+  job_failing: [t("Background job failing"), cluster],
+  calls_lost: [t("Calls lost"), cluster],
+  takeover_silent: [t("No audio after a takeover"), cluster],
+  audio_lost: [t("Recording or prompt lost"), cluster],
+  message_lost: [t("Message not delivered"), cluster],
+  money_at_risk: [t("Charges may be wrong"), cluster],
+  internal_error: [t("Internal error"), cluster],
+  trunk_down: [t("Trunk down"), trunk],
+  trunk_unregistered: [t("Trunk not registered"), trunk],
+  trunk_demoted: [t("Poor trunk quality"), trunk],
+  fraud_block: [t("Suspected toll fraud"), ofTenant()],
+  spend_limit: [t("Spend limit reached"), ofTenant()],
+  spend_cap: [t("Spend cap reached"), () => "/settings?tab=caps"],
+  low_balance: [t("Low balance"), ofTenant()],
+  invoice_overdue: [t("Invoice overdue"), (alert) => `${ofTenant()(alert)}?tab=invoices`],
+  port_action_required: [t("Port order needs action"), subjectIn("port-orders")],
+  task_failing: [t("Task failing"), () => "/tasks"],
+  integration_failing: [t("Integration failing"), integration],
+  deliveries_skipped: [
+    t("Deliveries skipped"),
+    ({ tenant }) => `${tenant ? tenantPath(tenant) : ""}/skipped-deliveries`,
+  ],
+  feed_backlog: [t("CDR feed backlog"), () => "/settings?tab=feeds"],
   stir_certificate_expiring: ["STIR/SHAKEN certificate", () => "/stir-shaken"],
-  backup_too_old: ["Backup too old", () => "/object-stores"],
-  erasure_stalled: ["Erasure stalled", cluster],
-  move_stuck: ["Tenant move stuck", cluster],
-  share_nearly_full: ["Share nearly full", (alert) => `${ofTenant()(alert)}${alert.tenant ? "?tab=shares" : ""}`],
+  backup_too_old: [t("Backup too old"), () => "/object-stores"],
+  erasure_stalled: [t("Erasure stalled"), cluster],
+  move_stuck: [t("Tenant move stuck"), cluster],
+  share_nearly_full: [t("Share nearly full"), (alert) => `${ofTenant()(alert)}${alert.tenant ? "?tab=shares" : ""}`],
 };
 
 /** During an upgrade, a newer node can report a kind that this console does not know. */
@@ -112,15 +116,19 @@ export const keyOf = (alert: Alert) =>
 
 export const SEVERITY_FILTER = {
   field: "severity",
-  label: "Severity",
+  label: t("Severity"),
   options: [
-    { value: "critical", label: "Critical" },
-    { value: "warning", label: "Warning" },
+    { value: "critical", label: t("Critical") },
+    { value: "warning", label: t("Warning") },
   ],
 };
 
 export function Severity({ alert }: { alert: Pick<Alert, "severity"> }) {
-  return <StatusBadge tone={alert.severity === "critical" ? "bad" : "warning"}>{humanize(alert.severity)}</StatusBadge>;
+  return (
+    <StatusBadge tone={alert.severity === "critical" ? "bad" : "warning"}>
+      {alert.severity === "critical" ? t("Critical") : t("Warning")}
+    </StatusBadge>
+  );
 }
 
 /** The most urgent alerts, and the number of all. */

@@ -3,6 +3,7 @@
 import { Text } from "@mantine/core";
 import { Cable, Users } from "lucide-react";
 import { trunkPath } from "../carriers/paths";
+import { t } from "../i18n";
 import {
   Loaded,
   Section,
@@ -25,29 +26,29 @@ function ReportLink({ by }: { by: string }) {
   params.set("by", by);
   return (
     <Text size="sm">
-      <TextLink href={`/reports?${params}`}>Full report</TextLink>
+      <TextLink href={`/reports?${params}`}>{t("Full report")}</TextLink>
     </Text>
   );
 }
 
 export function Carriers({ period }: { period: Period }) {
   return (
-    <Section title="Carriers" actions={<ReportLink by="trunk" />}>
+    <Section title={t("Carriers")} actions={<ReportLink by="trunk" />}>
       <Loaded query={useTraffic("trunk", period)}>
         {(rows) => (
           <SimpleTable
-            label="Carriers"
+            label={t("Carriers")}
             rows={totalsByKey(rows.filter(({ key }) => key)).slice(0, ROWS_MAX)}
             rowKey={({ key }) => key}
             rowHref={({ key }) => trunkPath(key)}
             columns={[
-              { header: "Trunk", cell: ({ key }) => key },
-              { header: "Attempts", align: "right", cell: ({ attempts }) => formatNumber(attempts) },
+              { header: t("Trunk"), cell: ({ key }) => key },
+              { header: t("Attempts"), align: "right", cell: ({ attempts }) => formatNumber(attempts) },
               { header: "ASR", align: "right", cell: ({ asr }) => formatPercent(asr) },
               { header: "ACD", align: "right", cell: ({ acd }) => formatDuration(acd) },
               { header: "PDD", align: "right", secondary: true, cell: ({ pdd }) => formatPdd(pdd) },
             ]}
-            empty={{ icon: Cable, title: "No trunk had calls in this period" }}
+            empty={{ icon: Cable, title: t("No trunk had calls in this period") }}
           />
         )}
       </Loaded>
@@ -57,21 +58,21 @@ export function Carriers({ period }: { period: Period }) {
 
 export function TopCustomers({ period }: { period: Period }) {
   return (
-    <Section title="Top customers" actions={<ReportLink by="tenant" />}>
+    <Section title={t("Top customers")} actions={<ReportLink by="tenant" />}>
       <Loaded query={useTraffic("tenant", period)}>
         {(rows) => (
           <SimpleTable
-            label="Top customers"
+            label={t("Top customers")}
             rows={totalsByKey(rows).slice(0, ROWS_MAX)}
             rowKey={({ key }) => key}
             rowHref={({ key }) => tenantPath(key)}
             columns={[
-              { header: "Customer", cell: ({ key }) => tenantName(key) },
-              { header: "Minutes", align: "right", cell: ({ minutes }) => formatNumber(minutes, 0) },
-              { header: "Call revenue", align: "right", cell: ({ revenue }) => <Amounts amounts={revenue} /> },
-              { header: "Margin", align: "right", cell: ({ margin }) => <Amounts amounts={margin} /> },
+              { header: t("Customer"), cell: ({ key }) => tenantName(key) },
+              { header: t("Minutes"), align: "right", cell: ({ minutes }) => formatNumber(minutes, 0) },
+              { header: t("Call revenue"), align: "right", cell: ({ revenue }) => <Amounts amounts={revenue} /> },
+              { header: t("Margin"), align: "right", cell: ({ margin }) => <Amounts amounts={margin} /> },
             ]}
-            empty={{ icon: Users, title: "No customer had calls in this period" }}
+            empty={{ icon: Users, title: t("No customer had calls in this period") }}
           />
         )}
       </Loaded>

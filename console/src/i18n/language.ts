@@ -4,14 +4,16 @@ export const LANGUAGES = { en: "English", de: "Deutsch", fr: "Français", es: "E
 export type Language = keyof typeof LANGUAGES;
 
 const CHOICE_KEY = "language";
-/** Set while the last login in this browser was that of an operator or a reseller, whose pages are in English. */
+/** Set while the last login in this browser was that of the provider's own staff, whose pages are in English. */
 const STAFF_KEY = "language-of-staff";
 
 const isLanguage = (code: string | null): code is Language => code !== null && Object.hasOwn(LANGUAGES, code);
 const languageOf = (tag: string) => tag.replace(/-.*/, "").toLowerCase();
 
+export const isStaffReading = () => localStorage.getItem(STAFF_KEY) !== null;
+
 function preferredLanguage(): Language {
-  if (localStorage.getItem(STAFF_KEY)) return "en";
+  if (isStaffReading()) return "en";
   return [localStorage.getItem(CHOICE_KEY), ...navigator.languages.map(languageOf)].find(isLanguage) ?? "en";
 }
 

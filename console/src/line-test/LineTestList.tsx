@@ -2,6 +2,7 @@ import { Button } from "@mantine/core";
 import { Gauge, Plus } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, useSession } from "../api";
+import { t } from "../i18n";
 import { DataTable, NO_VALUE, Page, StatusBadge, formatDate, useNow } from "../kit";
 import { useTenantNames } from "../kit/names";
 import { May } from "../kit/rights";
@@ -21,42 +22,42 @@ export default function LineTestList() {
     role === "operator" && reseller ? `${created_by} (${nameOf(reseller)})` : created_by;
   return (
     <Page
-      title="Line tests"
-      description="Find out before a sale how many calls a prospect's Internet connection carries."
+      title={t("Line tests")}
+      description={t("Find out before a sale how many calls a prospect's Internet connection carries.")}
       actions={
         <May to="POST /v1/line-tests">
           <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
-            New line test
+            {t("New line test")}
           </Button>
         </May>
       }
     >
       <DataTable
         list="/v1/line-tests"
-        label="Line tests"
-        search="Prospect"
+        label={t("Line tests")}
+        search={t("Prospect")}
         csv={false}
         rowKey={({ id }) => id}
         rowHref={({ id }) => `/line-tests/${id}`}
         columns={[
-          { header: "Prospect", sort: "name", cell: ({ name }) => name },
+          { header: t("Prospect"), sort: "name", cell: ({ name }) => name },
           {
-            header: "Latest result",
-            cell: ({ runs: [run] }) => (run ? <RunBadge run={run} /> : <StatusBadge>Not tested</StatusBadge>),
+            header: t("Latest result"),
+            cell: ({ runs: [run] }) => (run ? <RunBadge run={run} /> : <StatusBadge>{t("Not tested")}</StatusBadge>),
           },
           { header: "MOS", align: "right", secondary: true, cell: mosOf },
-          { header: "Created by", secondary: true, cell: creator },
+          { header: t("Created by"), secondary: true, cell: creator },
           {
-            header: "Link valid until",
+            header: t("Link valid until"),
             sort: "expires_at",
             secondary: true,
-            cell: ({ expires_at }) => (Date.parse(expires_at) > now ? formatDate(expires_at) : "Expired"),
+            cell: ({ expires_at }) => (Date.parse(expires_at) > now ? formatDate(expires_at) : t("Expired")),
           },
         ]}
         empty={{
           icon: Gauge,
-          title: "No line tests yet",
-          description: "Create a link and send it to a prospect. The result appears here.",
+          title: t("No line tests yet"),
+          description: t("Create a link and send it to a prospect. The result appears here."),
         }}
       />
       {isAdding && <NewLineTest onClose={() => setAdding(false)} />}

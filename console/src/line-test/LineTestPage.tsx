@@ -1,11 +1,16 @@
 import { Gauge } from "lucide-react";
 import { type Schemas, api, useGet } from "../api";
-import { ConfirmButton, EmptyState, Loaded, Page, formatDateTime, plural, useNavigate, useNow, useParam } from "../kit";
+import { t } from "../i18n";
+import { ConfirmButton, EmptyState, Loaded, Page, formatDateTime, useNavigate, useNow, useParam } from "../kit";
 import { RunSection } from "./RunSection";
 
 function describe({ calls, expires_at }: Schemas["LineTestView"], now: number): string {
-  const validity = Date.parse(expires_at) > now ? "works until" : "expired on";
-  return `The link tries up to ${plural(calls, "call")}, and ${validity} ${formatDateTime(expires_at)}.`;
+  const validity = Date.parse(expires_at) > now ? t("works until") : t("expired on");
+  return t("The link tries up to {count, plural, one {# call} other {# calls}}, and {validity} {expiresAt}.", {
+    count: calls,
+    validity,
+    expiresAt: formatDateTime(expires_at),
+  });
 }
 
 export default function LineTestPage() {
@@ -17,19 +22,19 @@ export default function LineTestPage() {
   };
   return (
     <Page
-      title={query.data?.name ?? "Line test"}
+      title={query.data?.name ?? t("Line test")}
       description={query.data && describe(query.data, now)}
-      breadcrumbs={[{ label: "Line tests", href: "/line-tests" }]}
+      breadcrumbs={[{ label: t("Line tests"), href: "/line-tests" }]}
       actions={
         query.data && (
           <ConfirmButton
             needs="DELETE /v1/line-tests/{id}"
-            title={`Delete the line test for ${query.data.name}?`}
-            message="The link stops working, and its results are deleted."
+            title={t("Delete the line test for {name}?", { name: query.data.name })}
+            message={t("The link stops working, and its results are deleted.")}
             onConfirm={remove}
-            success="Line test deleted"
+            success={t("Line test deleted")}
           >
-            Delete
+            {t("Delete")}
           </ConfirmButton>
         )
       }
@@ -41,8 +46,8 @@ export default function LineTestPage() {
           ) : (
             <EmptyState
               icon={Gauge}
-              title="Not tested yet"
-              description="The result appears here as soon as the prospect starts the test."
+              title={t("Not tested yet")}
+              description={t("The result appears here as soon as the prospect starts the test.")}
             />
           )
         }

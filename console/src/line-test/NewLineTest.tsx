@@ -1,6 +1,7 @@
 import { Button, Group, Modal, Stack, Text } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, api } from "../api";
+import { t, verbatim } from "../i18n";
 import { CopyField, FieldRow, FormDialog, NumberField, TextField, formatDateTime, useForm } from "../kit";
 
 type LineTest = Schemas["LineTestView"];
@@ -10,17 +11,25 @@ const DAYS_MAX = 30;
 
 function Created({ test: { name, url, expires_at }, onClose }: { test: LineTest; onClose: () => void }) {
   return (
-    <Modal opened title={`Line test for ${name}`} size="lg" onClose={onClose} closeOnClickOutside={false}>
+    <Modal opened title={t("Line test for {name}", { name })} size="lg" onClose={onClose} closeOnClickOutside={false}>
       <Stack>
-        <Text size="sm">Copy the link now: it is shown only once. It works until {formatDateTime(expires_at)}.</Text>
-        <CopyField label="Link" description="The prospect opens it in a browser, without a login." value={url ?? ""} />
+        <Text size="sm">
+          {t("Copy the link now: it is shown only once. It works until {expiresAt}.", {
+            expiresAt: formatDateTime(expires_at),
+          })}
+        </Text>
         <CopyField
-          label="Command for a long probe"
-          description="Run it on a Linux computer at the prospect's site."
-          value={`tandem line-test ${url} --duration 8h`}
+          label={t("Link")}
+          description={t("The prospect opens it in a browser, without a login.")}
+          value={url ?? ""}
+        />
+        <CopyField
+          label={t("Command for a long probe")}
+          description={t("Run it on a Linux computer at the prospect's site.")}
+          value={verbatim(`tandem line-test ${url} --duration 8h`)}
         />
         <Group justify="flex-end">
-          <Button onClick={onClose}>Done</Button>
+          <Button onClick={onClose}>{t("Done")}</Button>
         </Group>
       </Stack>
     </Modal>
@@ -31,23 +40,30 @@ export function NewLineTest({ onClose }: { onClose: () => void }) {
   const [created, setCreated] = useState<LineTest>();
   const form = useForm({
     initial: { name: "", calls: 20, days: 7 },
-    validate: ({ days }) => ({ days: !(days >= 1 && days <= DAYS_MAX) && `Enter 1 to ${DAYS_MAX} days.` }),
+    validate: ({ days }) => ({
+      days: !(days >= 1 && days <= DAYS_MAX) && t("Enter 1 to {daysMax} days.", { daysMax: DAYS_MAX }),
+    }),
     onSubmit: ({ days, ...body }) =>
       api.post("/v1/line-tests", { body: { ...body, valid_s: Math.round(days * DAY_S) } }),
     onSuccess: (test) => setCreated(test),
   });
   if (created) return <Created test={created} onClose={onClose} />;
   return (
-    <FormDialog form={form} title="New line test" submitLabel="Create link" onClose={onClose}>
+    <FormDialog form={form} title={t("New line test")} submitLabel={t("Create link")} onClose={onClose}>
       <TextField
         name="name"
-        label="Prospect"
-        description="The company or site. The prospect sees this name."
+        label={t("Prospect")}
+        description={t("The company or site. The prospect sees this name.")}
         required
       />
       <FieldRow>
-        <NumberField name="calls" label="Calls to try" description="At the same time, up to 100" required />
-        <NumberField name="days" label="Days valid" description={`Up to ${DAYS_MAX}`} required />
+        <NumberField name="calls" label={t("Calls to try")} description={t("At the same time, up to 100")} required />
+        <NumberField
+          name="days"
+          label={t("Days valid")}
+          description={t("Up to {daysMax}", { daysMax: DAYS_MAX })}
+          required
+        />
       </FieldRow>
     </FormDialog>
   );

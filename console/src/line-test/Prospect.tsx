@@ -3,7 +3,8 @@
 import { Alert, Button, Card, Container, Group, List, Loader, Stack, Text, Title } from "@mantine/core";
 import { type ReactNode, useEffect, useState } from "react";
 import { isNotFound } from "../api";
-import { ErrorAlert, plural } from "../kit";
+import { t } from "../i18n";
+import { ErrorAlert } from "../kit";
 import { Brand } from "../shell/Brand";
 import { ErrorBoundary } from "../shell/ErrorBoundary";
 import { Theme } from "../shell/theme";
@@ -34,16 +35,21 @@ function Panel({ title, description, children }: { title: string; description?: 
 }
 
 function headline(run: Run): string {
-  if (!run.calls_fit) return "Calls would not sound good on this connection";
-  return `Your connection carries ${capacity(run.calls_fit, run)}${run.calls_fit > 1 ? " at the same time" : ""}`;
+  if (!run.calls_fit) return t("Calls would not sound good on this connection");
+  return t("Your connection carries {callsFit}{value}", {
+    callsFit: capacity(run.calls_fit, run),
+    value: run.calls_fit > 1 ? ` ${t("at the same time")}` : "",
+  });
 }
 
 function Failure({ error }: { error: unknown }) {
   if (!(error instanceof NoUdpError)) return <ErrorAlert error={error} />;
   return (
-    <Alert color="red" title="No test call got through">
-      A firewall, a VPN or a browser setting blocks the kind of traffic that calls use (UDP). Turn off the VPN, or ask
-      your network&apos;s administrator, and try again.
+    <Alert color="red" title={t("No test call got through")}>
+      {t(
+        "A firewall, a VPN or a browser setting blocks the kind of traffic that calls use (UDP). Turn off the " +
+          "VPN, or ask your network's administrator, and try again.",
+      )}
     </Alert>
   );
 }
@@ -59,37 +65,50 @@ function Test({ link }: { link: Link }) {
   };
   if (stage.is === "running") {
     return (
-      <Panel title="Testing your connection" description="This takes about a minute. Keep this tab in front.">
+      <Panel title={t("Testing your connection")} description={t("This takes about a minute. Keep this tab in front.")}>
         <Group role="status">
           <Loader size="sm" />
-          <Text>{stage.calls ? `Trying ${plural(stage.calls, "call")}…` : "Connecting…"}</Text>
+          <Text>
+            {stage.calls
+              ? t("Trying {count, plural, one {# call} other {# calls}}…", { count: stage.calls })
+              : t("Connecting…")}
+          </Text>
         </Group>
       </Panel>
     );
   }
   if (stage.is === "done") {
     return (
-      <Panel title={headline(stage.run)} description={`Your provider has received this result for ${link.name}.`}>
+      <Panel
+        title={headline(stage.run)}
+        description={t("Your provider has received this result for {name}.", { name: link.name })}
+      >
         <Figures run={stage.run} />
         <Button variant="default" w="fit-content" onClick={start}>
-          Test again
+          {t("Test again")}
         </Button>
       </Panel>
     );
   }
   return (
-    <Panel title="Is your connection ready for calls?" description={`A line test for ${link.name}`}>
+    <Panel
+      title={t("Is your connection ready for calls?")}
+      description={t("A line test for {name}", { name: link.name })}
+    >
       {stage.is === "failed" && <Failure error={stage.error} />}
       <List spacing="xs" size="sm">
-        <List.Item>Use a computer on the network that your phones will use, by cable if you can.</List.Item>
+        <List.Item>{t("Use a computer on the network that your phones will use, by cable if you can.")}</List.Item>
         <List.Item>
-          The test makes up to {plural(callsTried(link), "silent call")} and takes about a minute. It may slow down
-          other calls on this connection meanwhile.
+          {t(
+            "The test makes up to {count, plural, one {# silent call} other {# silent calls}} and takes about a" +
+              " minute. It may slow down other calls on this connection meanwhile.",
+            { count: callsTried(link) },
+          )}
         </List.Item>
-        <List.Item>It needs no microphone, and installs nothing.</List.Item>
+        <List.Item>{t("It needs no microphone, and installs nothing.")}</List.Item>
       </List>
       <Button size="md" w="fit-content" onClick={start}>
-        Start the test
+        {t("Start the test")}
       </Button>
     </Panel>
   );
@@ -97,10 +116,12 @@ function Test({ link }: { link: Link }) {
 
 function Unavailable({ error, retry }: { error: unknown; retry: () => void }) {
   if (isNotFound(error)) {
-    return <Panel title="This link has expired or is incomplete" description="Ask your provider for a new one." />;
+    return (
+      <Panel title={t("This link has expired or is incomplete")} description={t("Ask your provider for a new one.")} />
+    );
   }
   return (
-    <Panel title="Line test">
+    <Panel title={t("Line test")}>
       <ErrorAlert error={error} retry={retry} />
     </Panel>
   );
@@ -108,7 +129,7 @@ function Unavailable({ error, retry }: { error: unknown; retry: () => void }) {
 
 export default function Prospect() {
   const { data: link, error, refetch } = useAnswer<Link>(path);
-  useEffect(() => void (document.title = "Line test"), []);
+  useEffect(() => void (document.title = t("Line test")), []);
   if (!link && !error) return null;
   return (
     <Theme color={link?.brand?.color}>

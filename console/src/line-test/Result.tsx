@@ -2,7 +2,8 @@
 
 import { Alert, Stack, Text } from "@mantine/core";
 import type { Schemas } from "../api";
-import { Stat, StatGrid, type Tone, plural } from "../kit";
+import { t } from "../i18n";
+import { Stat, StatGrid, type Tone } from "../kit";
 
 type Run = Schemas["LineRunView"];
 export type Sample = Schemas["LineSampleView"];
@@ -23,14 +24,18 @@ export function worse({ upstream, downstream }: Sample, figure: Figure): number 
 }
 
 /** Such as "at least 20 calls". */
-export const capacity = (fit: number, run: Run) => (fit === run.calls_max ? "at least " : "") + plural(fit, "call");
+export const capacity = (fit: number, run: Run) =>
+  (fit === run.calls_max ? `${t("at least")} ` : "") +
+  t("{count, plural, one {# call} other {# calls}}", { count: fit });
 
 /** The reason why a sample's quality was not good. */
 export function faultOf(sample: Sample): string {
-  const side = (figure: Figure) => (sample.upstream[figure] >= sample.downstream[figure] ? "upload" : "download");
-  if (worse(sample, "loss_percent") > LOSS_PERCENT_MAX) return `the ${side("loss_percent")} loses packets`;
-  if (worse(sample, "jitter_ms") > JITTER_MS_MAX) return `the ${side("jitter_ms")} delivers packets unevenly`;
-  return "the delay is too long";
+  const side = (figure: Figure) => (sample.upstream[figure] >= sample.downstream[figure] ? t("upload") : t("download"));
+  if (worse(sample, "loss_percent") > LOSS_PERCENT_MAX)
+    return t("the {value} loses packets", { value: side("loss_percent") });
+  if (worse(sample, "jitter_ms") > JITTER_MS_MAX)
+    return t("the {value} delivers packets unevenly", { value: side("jitter_ms") });
+  return t("the delay is too long");
 }
 
 function Explanation({ run: { steps, calls_fit } }: { run: Run }) {
@@ -39,8 +44,11 @@ function Explanation({ run: { steps, calls_fit } }: { run: Run }) {
   return (
     <Text size="sm">
       {failed
-        ? `With ${plural(failed.calls, "call")}, ${faultOf(failed)}.`
-        : "Every load that the test tried had good quality, so the connection may carry more."}
+        ? t("With {count, plural, one {# call} other {# calls}}, {failed}.", {
+            count: failed.calls,
+            failed: faultOf(failed),
+          })
+        : t("Every load that the test tried had good quality, so the connection may carry more.")}
     </Text>
   );
 }
@@ -51,27 +59,40 @@ export function Figures({ run }: { run: Run }) {
   const figure = (name: Figure, isGood: (value: number) => boolean) => ({
     value: FORMATS[name](worse(quality, name)),
     tone: (isGood(worse(quality, name)) ? "good" : "bad") satisfies Tone as Tone,
-    hint: `Upload ${FORMATS[name](quality.upstream[name])}, download ${FORMATS[name](quality.downstream[name])}`,
+    hint: t("Upload {value}, download {value2}", {
+      value: FORMATS[name](quality.upstream[name]),
+      value2: FORMATS[name](quality.downstream[name]),
+    }),
   });
   return (
     <Stack gap="sm">
       {run.relayed && (
-        <Alert color="yellow" title="This result holds only for the browser phone">
-          The network blocks the kind of traffic that calls use (UDP), so the test went through a relay. Desk phones
-          have no audio until the network&apos;s administrator allows UDP.
+        <Alert color="yellow" title={t("This result holds only for the browser phone")}>
+          {t(
+            "The network blocks the kind of traffic that calls use (UDP), so the test went through a relay. " +
+              "Desk phones have no audio until the network's administrator allows UDP.",
+          )}
         </Alert>
       )}
       <Explanation run={run} />
       <StatGrid>
-        <Stat label="Voice quality (MOS)" {...figure("mos", (mos) => mos >= MOS_MIN)} />
-        <Stat label="Packet loss" {...figure("loss_percent", (loss) => loss <= LOSS_PERCENT_MAX)} />
-        <Stat label="Jitter" {...figure("jitter_ms", (jitter) => jitter <= JITTER_MS_MAX)} />
-        <Stat label="Delay" value={FORMATS.jitter_ms(quality.rtt_ms)} hint="There and back" />
+        <Stat label={t("Voice quality (MOS)")} {...figure("mos", (mos) => mos >= MOS_MIN)} />
+        <Stat label={t("Packet loss")} {...figure("loss_percent", (loss) => loss <= LOSS_PERCENT_MAX)} />
+        <Stat label={t("Jitter")} {...figure("jitter_ms", (jitter) => jitter <= JITTER_MS_MAX)} />
+        <Stat label={t("Delay")} value={FORMATS.jitter_ms(quality.rtt_ms)} hint={t("There and back")} />
       </StatGrid>
       <Text size="xs" c="dimmed">
-        Measured with {plural(quality.calls, "call")}. Calls sound good with a voice quality of {MOS_MIN.toFixed(1)} or
-        more (the best is 4.4), at most {LOSS_PERCENT_MAX}% of lost packets, and at most {JITTER_MS_MAX} ms of jitter,
-        which is the variation in delay.
+        {t(
+          "Measured with {count, plural, one {# call} other {# calls}}. Calls sound good with a voice quality " +
+            "of {mosMin} or more (the best is 4.4), at most {lossPercentMax}% of lost packets, and at most " +
+            "{jitterMsMax} ms of jitter, which is the variation in delay.",
+          {
+            count: quality.calls,
+            mosMin: MOS_MIN.toFixed(1),
+            lossPercentMax: LOSS_PERCENT_MAX,
+            jitterMsMax: JITTER_MS_MAX,
+          },
+        )}
       </Text>
     </Stack>
   );

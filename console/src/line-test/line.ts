@@ -1,6 +1,7 @@
 // The browser's end of a line test: one silent G.711 stream in each direction for each call, over WebRTC.
 
 import type { Schemas } from "../api";
+import { verbatim } from "../i18n";
 
 type Session = Schemas["LineSessionView"];
 export type Downstream = Pick<Schemas["LineSampleBody"], "packets" | "lost" | "jitter_us" | "rtt_us">;
@@ -31,7 +32,9 @@ function answerOf({ id, address, port, ice_password, fingerprint }: Session, mid
     "a=rtpmap:0 PCMU/8000",
     `a=ptime:${PACKET_MS}`,
     `a=ssrc:${index + 1} cname:line-test`,
-    ...(index === 0 ? [`a=candidate:1 1 udp 2130706431 ${address} ${port} typ host`, "a=end-of-candidates"] : []),
+    ...(index === 0
+      ? [verbatim(`a=candidate:1 1 udp 2130706431 ${address} ${port} typ host`), "a=end-of-candidates"]
+      : []),
   ]);
   const head = ["v=0", `o=- 1 1 ${host}`, "s=-", "t=0 0", "a=ice-lite", `a=group:BUNDLE ${mids.join(" ")}`];
   return [...head, ...media, ""].join("\r\n");

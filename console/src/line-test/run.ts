@@ -1,6 +1,7 @@
 // Runs a line test in the browser. The node chooses each load, and stores each sample.
 
 import { ApiError, type Schemas } from "../api";
+import { t } from "../i18n";
 import { ask } from "../signup/visitor";
 import { Line, NoUdpError, sleep } from "./line";
 
@@ -16,7 +17,7 @@ const REQUEST_TIMEOUT_MS = 20_000;
 export const callsTried = (link: Link) => Math.min(link.calls, BROWSER_CALLS_MAX);
 
 async function post<T>(url: string, body: object): Promise<T> {
-  const late = sleep(REQUEST_TIMEOUT_MS).then(() => Promise.reject(new ApiError(0, "The server does not respond")));
+  const late = sleep(REQUEST_TIMEOUT_MS).then(() => Promise.reject(new ApiError(0, t("The server does not respond"))));
   return Promise.race([ask<T>(url, body), late]);
 }
 

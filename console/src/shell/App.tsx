@@ -1,6 +1,6 @@
 import { Center, Loader } from "@mantine/core";
 import { Suspense, lazy, useEffect, useState } from "react";
-import { ApiError, type Schemas, type Session, errorText, isProvider } from "../api";
+import { ApiError, type Schemas, type Session, errorText } from "../api";
 import { SessionContext, openSession } from "../api/session";
 import { t } from "../i18n";
 import { adaptLanguage } from "../i18n/language";
@@ -59,7 +59,7 @@ export function App() {
   useEffect(() => {
     // A session that came from another node has no cookie here, so a reload would end it.
     const session = fragment.has("session") ? undefined : visit?.session;
-    if (session && !session.viewed) adaptLanguage(isProvider(session));
+    if (session && !session.viewed) adaptLanguage(session.role === "operator");
   }, [visit]);
   return (
     <Theme color={visit?.session?.brand?.color}>

@@ -86,7 +86,7 @@ export function UserMenu() {
             {label}
           </Menu.Item>
         ))}
-        {!isProvider(session) && !session.viewed && <LanguageItems />}
+        {session.role !== "operator" && !session.viewed && <LanguageItems />}
         <Menu.Divider />
         <Menu.Item leftSection={<LogOut size={15} />} onClick={logOut}>
           {t("Log out")}

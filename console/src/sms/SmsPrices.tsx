@@ -3,6 +3,7 @@ import { MessageSquare, Plus } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, useAllows } from "../api";
 import { badAmount } from "../carriers/checks";
+import { t } from "../i18n";
 import { ConfirmButton, FieldRow, FormDialog, MoneyField, Section, SimpleTable } from "../kit";
 import { TextField, formatMoney, useForm } from "../kit";
 
@@ -23,19 +24,23 @@ function PriceDialog({ price, onClose, ...props }: Props & { price?: Price; onCl
     initial: price ?? { prefix: "", per_part: "" },
     validate: ({ prefix, per_part }) => ({
       prefix: /^\+\d{0,15}$/.test(prefix)
-        ? others.some((other) => other.prefix === prefix) && "This prefix already has a price."
-        : "Enter + and digits, such as +447.",
+        ? others.some((other) => other.prefix === prefix) && t("This prefix already has a price.")
+        : t("Enter + and digits, such as +447."),
       per_part: badAmount(per_part),
     }),
     onSubmit: (edited) => save(props, [...others, edited]),
-    success: "SMS price saved",
+    success: t("SMS price saved"),
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={price ? `SMS price for ${price.prefix}` : "Add SMS price"} onClose={onClose}>
+    <FormDialog
+      form={form}
+      title={price ? t("SMS price for {prefix}", { prefix: price.prefix }) : t("Add SMS price")}
+      onClose={onClose}
+    >
       <FieldRow>
-        <TextField name="prefix" label="Prefix" required placeholder="+447" data-autofocus />
-        <MoneyField name="per_part" label="Price per part" required currency={props.deck.currency} />
+        <TextField name="prefix" label={t("Prefix")} required placeholder="+447" data-autofocus />
+        <MoneyField name="per_part" label={t("Price per part")} required currency={props.deck.currency} />
       </FieldRow>
     </FormDialog>
   );
@@ -48,37 +53,41 @@ export function SmsPrices(props: Props) {
   const mayEdit = useAllows("PUT /v1/rate-decks/{key}");
   const add = mayEdit && (
     <Button leftSection={<Plus size={16} />} onClick={() => setEditing({})}>
-      Add SMS price
+      {t("Add SMS price")}
     </Button>
   );
   const remove = (price: Price) => (
     <ConfirmButton
       size="xs"
-      title={`Delete the SMS price for ${price.prefix}?`}
-      message="A shorter prefix then prices these numbers. Without one, customers cannot send SMS to them."
-      success="SMS price deleted"
+      title={t("Delete the SMS price for {prefix}?", { prefix: price.prefix })}
+      message={t("A shorter prefix then prices these numbers. Without one, customers cannot send SMS to them.")}
+      success={t("SMS price deleted")}
       onConfirm={() => save(props, without(props, price))}
     >
-      Delete
+      {t("Delete")}
     </ConfirmButton>
   );
-  const base = markup ? ` Other numbers have the SMS prices of ${markup.on}, plus the markup.` : "";
+  const base = markup ? ` ${t("Other numbers have the SMS prices of {on}, plus the markup.", { on: markup.on })}` : "";
   return (
-    <Section title="SMS prices" description={`The longest matching prefix applies.${base}`} actions={add}>
+    <Section
+      title={t("SMS prices")}
+      description={t("The longest matching prefix applies.{base}", { base })}
+      actions={add}
+    >
       <SimpleTable
         rows={sms ?? []}
-        label="SMS prices"
+        label={t("SMS prices")}
         rowKey={(price) => price.prefix}
         onRowClick={mayEdit ? (price) => setEditing({ price }) : undefined}
         columns={[
-          { header: "Prefix", cell: ({ prefix }) => (prefix === "+" ? "All numbers" : prefix) },
-          { header: "Price per part", align: "right", cell: (price) => formatMoney(price.per_part, currency, 6) },
+          { header: t("Prefix"), cell: ({ prefix }) => (prefix === "+" ? t("All numbers") : prefix) },
+          { header: t("Price per part"), align: "right", cell: (price) => formatMoney(price.per_part, currency, 6) },
           mayEdit && { header: "", cell: remove },
         ]}
         empty={{
           icon: MessageSquare,
-          title: "No SMS prices yet",
-          description: "Customers on this deck can send SMS only to numbers that have a price.",
+          title: t("No SMS prices yet"),
+          description: t("Customers on this deck can send SMS only to numbers that have a price."),
         }}
       />
       {editing && <PriceDialog {...props} price={editing.price} onClose={() => setEditing(undefined)} />}

@@ -6,19 +6,22 @@ import ts from "typescript";
 
 export const SOURCES = fileURLToPath(new URL("../../src/", import.meta.url));
 
-/** The files that may hold literal English, by the start of their path: only operators and resellers see them. */
+/** The files that may hold literal English, by the start of their path: only the provider's own staff see them. */
 export const STAFF_ONLY = `
-  carriers/ commerce/ hep/ line-test/ migration/ object-stores/ push/ reference/ shares/
+  hep/ migration/ object-stores/ push/ reference/ shares/
+  carriers/AreaCodes carriers/ExchangeRates carriers/bill/ carriers/trunks/
+  commerce/SetupSteps commerce/Shipments commerce/Tasks commerce/signup/
+  commerce/catalog/AddHandsets commerce/catalog/Handsets commerce/catalog/Product commerce/catalog/RedirectServices
+  commerce/numbers/Inventory commerce/numbers/Ranges commerce/numbers/Suppliers
+  commerce/payments/Dunning commerce/payments/Gateways commerce/payments/PaymentSettings
   certificates/AllCertificates crm/connections/TemplateList
-  customers/CustomerList customers/Invoices customers/brand/ customers/plans/ customers/wizard/
-  customers/page/EntryDialog customers/page/RerateDialog customers/settings/OldSystem
-  customers/settings/DeleteCustomer customers/standing/StandingCard customers/standing/dialogs
-  dashboard/Alert dashboard/Dashboard dashboard/GettingStarted dashboard/TopAlerts dashboard/alerts dashboard/rankings
-  pbx/phones/overrides/
-  privacy/Retention quality-reports/Deny shop/billing/CreditNoteDialog shop/billing/staffDialogs
-  shop/ports/ProgressDialog
-  sms/Gateway sms/SmsPrices speech/PromptSet speech/Service stir/Profiles stir/fields stir/routes
-  system/access/ system/cluster/ system/demo/ system/resourceTexts system/routes system/settings/ trash/AllTrash
+  customers/page/RerateDialog customers/settings/OldSystem customers/settings/DeleteCustomer
+  dashboard/AlertHistory dashboard/AlertSilences dashboard/AlertThresholds dashboard/GettingStarted
+  pbx/phones/overrides/ privacy/Retention quality-reports/Deny shop/ports/ProgressDialog
+  sms/Gateway speech/PromptSet speech/Service stir/Profiles stir/fields stir/routes
+  system/access/Au system/access/Bans system/access/Staff system/access/Tokens system/access/roles
+  system/settings/CdrFeeds system/settings/Inner system/settings/Mail system/settings/Settings system/settings/Spend
+  system/cluster/ system/demo/ system/resourceTexts system/routes trash/AllTrash
 `
   .trim()
   .split(/\s+/);

@@ -26,7 +26,7 @@ const hrefs = (page: Page, selector: string) =>
 
 export async function walk(page: Page, inspect: Inspect, further = ["/account"]): Promise<string[]> {
   await settled(page);
-  const paths = new Set([...(await hrefs(page, "nav[aria-label=Main] [role=group] a")), ...further]);
+  const paths = new Set([...(await hrefs(page, "nav [role=group] a")), ...further]);
   expect(paths.size, "pages in the sidebar").toBeGreaterThan(3);
   const settings = [...paths].find((path) => path.endsWith("/all-settings") || path === "/more");
   if (settings) {

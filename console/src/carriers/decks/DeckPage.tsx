@@ -2,6 +2,7 @@ import { Button } from "@mantine/core";
 import { Upload } from "lucide-react";
 import { Link } from "wouter";
 import { api, useGet, useMay } from "../../api";
+import { t } from "../../i18n";
 import { ConfirmButton, Loaded, Page, PageTabs, StatusBadge, useNavigate, useParam } from "../../kit";
 import { SmsPrices } from "../../sms/SmsPrices";
 import { DECKS, deckPath } from "../paths";
@@ -19,16 +20,16 @@ export default function DeckPage() {
     <>
       <ConfirmButton
         needs="DELETE /v1/rate-decks/{key}"
-        title={`Delete rate deck ${name}?`}
-        message="Operators can restore it and its rates from the trash. A deck that is in use cannot be deleted."
-        success="Rate deck deleted"
+        title={t("Delete rate deck {name}?", { name })}
+        message={t("Operators can restore it and its rates from the trash. A deck that is in use cannot be deleted.")}
+        success={t("Rate deck deleted")}
         onConfirm={() => api.delete("/v1/rate-decks/{key}", { path: { key: name } }).then(() => navigate(DECKS.href))}
       >
-        Delete
+        {t("Delete")}
       </ConfirmButton>
       {mayImport && (
         <Button component={Link} href={`${deckPath(name)}/import`} leftSection={<Upload size={15} />}>
-          Import rate sheet
+          {t("Import rate sheet")}
         </Button>
       )}
     </>
@@ -39,19 +40,25 @@ export default function DeckPage() {
       title={name}
       breadcrumbs={[DECKS]}
       badge={currency && <StatusBadge>{currency}</StatusBadge>}
-      description={markup && `The rates of ${markup.on} plus ${Number(markup.percent)}%, and this deck's own rates.`}
+      description={
+        markup &&
+        t("The rates of {on} plus {percent}%, and this deck's own rates.", {
+          on: markup.on,
+          percent: Number(markup.percent),
+        })
+      }
       actions={actions}
     >
       <Loaded query={query}>
         {(deck) => (
           <PageTabs
             tabs={[
-              { value: "rates", label: "Rates", content: <RateTable name={name} deck={deck} /> },
+              { value: "rates", label: t("Rates"), content: <RateTable name={name} deck={deck} /> },
               ...(mayImport
-                ? [{ value: "versions", label: "Versions", content: <Versions name={name} deck={deck} /> }]
+                ? [{ value: "versions", label: t("Versions"), content: <Versions name={name} deck={deck} /> }]
                 : []),
-              { value: "sms", label: "SMS prices", content: <SmsPrices name={name} deck={deck} /> },
-              { value: "settings", label: "Settings", content: <DeckSettings name={name} deck={deck} /> },
+              { value: "sms", label: t("SMS prices"), content: <SmsPrices name={name} deck={deck} /> },
+              { value: "settings", label: t("Settings"), content: <DeckSettings name={name} deck={deck} /> },
             ]}
           />
         )}

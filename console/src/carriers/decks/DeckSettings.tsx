@@ -1,5 +1,6 @@
 import { Box } from "@mantine/core";
 import { api } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, Form, HoursField, MoneyField, PickerField, Section } from "../../kit";
 import { SwitchField, TagsField, TextField, useForm } from "../../kit";
 import type { Deck } from "./rates";
@@ -14,50 +15,53 @@ export function DeckSettings({ name, deck }: { name: string; deck: Deck }) {
     initial: deck,
     draft: `rate-deck/${name}`,
     validate: ({ markup }) => ({
-      "markup.percent": !!markup?.on && !/^\d+(\.\d+)?$/.test(markup.percent) && "Enter a percentage such as 20.",
+      "markup.percent": !!markup?.on && !/^\d+(\.\d+)?$/.test(markup.percent) && t("Enter a percentage such as 20."),
     }),
     onSubmit: (edited) => api.put("/v1/rate-decks/{key}", { path: { key: name }, body: toBody(edited) }),
-    success: "Rate deck saved",
+    success: t("Rate deck saved"),
   });
   return (
     <Box maw={820}>
       <Form needs="PUT /v1/rate-decks/{key}" form={form}>
-        <Section title="Pricing">
+        <Section title={t("Pricing")}>
           <FieldRow>
             <PickerField
               name="currency"
               kind="currency"
-              label="Currency"
+              label={t("Currency")}
               required
-              description="Prices are not converted."
+              description={t("Prices are not converted.")}
             />
             <MoneyField
               name="stream_per_minute"
-              label="Audio streams, per minute"
+              label={t("Audio streams, per minute")}
               currency={form.values.currency}
-              description="For voice agents and listeners."
+              description={t("For voice agents and listeners.")}
             />
           </FieldRow>
           <SwitchField
             name="below_cost"
-            label="Allow calls below cost"
-            description="Customers on this deck may call a number even if every carrier costs more than they pay."
+            label={t("Allow calls below cost")}
+            description={t("Customers on this deck may call a number even if every carrier costs more than they pay.")}
           />
         </Section>
-        <Section title="Markup" description="Prices numbers from another deck, such as a carrier's, plus a percentage.">
+        <Section
+          title={t("Markup")}
+          description={t("Prices numbers from another deck, such as a carrier's, plus a percentage.")}
+        >
           <FieldRow>
-            <PickerField name="markup.on" kind="rateDeck" label="Base rate deck" placeholder="None" />
+            <PickerField name="markup.on" kind="rateDeck" label={t("Base rate deck")} placeholder={t("None")} />
             {form.values.markup?.on && (
-              <TextField name="markup.percent" label="Percentage" required inputMode="decimal" rightSection="%" />
+              <TextField name="markup.percent" label={t("Percentage")} required inputMode="decimal" rightSection="%" />
             )}
           </FieldRow>
         </Section>
-        <Section title="Peak hours" description="Outside these hours, a rate's off-peak price applies.">
-          <HoursField name="peak.open" label="Hours" description="In the calling customer's time zone." />
+        <Section title={t("Peak hours")} description={t("Outside these hours, a rate's off-peak price applies.")}>
+          <HoursField name="peak.open" label={t("Hours")} description={t("In the calling customer's time zone.")} />
           <TagsField
             name="peak.holidays"
-            label="Holidays"
-            description="A date such as 2030-04-19, or 12-25 every year."
+            label={t("Holidays")}
+            description={t("A date such as 2030-04-19, or 12-25 every year.")}
           />
         </Section>
       </Form>

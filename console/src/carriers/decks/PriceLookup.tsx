@@ -2,6 +2,7 @@ import { Card, Group, Text, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { useState } from "react";
 import { errorText, useGet } from "../../api";
+import { t } from "../../i18n";
 import { describeRate } from "./rates";
 
 /** Finds the rates that price a number. */
@@ -18,22 +19,27 @@ export function PriceLookup({ name, currency }: { name: string; currency?: strin
   const rates = data?.items ?? [];
   const [rate] = rates;
   const result = rate
-    ? `Prefix ${rate.prefix}: ${rates.map((one) => describeRate(one, currency)).join("; ")}`
-    : data && `This deck has no rate for ${number}.`;
+    ? t("Prefix {prefix}: {rates}", {
+        prefix: rate.prefix,
+        rates: rates.map((one) => describeRate(one, currency)).join("; "),
+      })
+    : data && t("This deck has no rate for {number}.", { number });
   return (
     <Card padding="md">
       <Group align="flex-end">
         <TextInput
-          label="Price lookup"
+          label={t("Price lookup")}
           placeholder="+44 20 7946 0123"
           inputMode="tel"
           w={260}
           value={typed}
-          error={digits && !isValid ? "Start with the country code, and use digits only." : error && errorText(error)}
+          error={
+            digits && !isValid ? t("Start with the country code, and use digits only.") : error && errorText(error)
+          }
           onChange={(event) => setTyped(event.currentTarget.value)}
         />
         <Text role="status" size="sm" pb={8} fw={rate ? 600 : undefined} c={rate ? undefined : "dimmed"}>
-          {digits ? result : "Enter a number to see its current price."}
+          {digits ? result : t("Enter a number to see its current price.")}
         </Text>
       </Group>
     </Card>

@@ -1,4 +1,5 @@
 import { api } from "../../api";
+import { t } from "../../i18n";
 import { ConfirmButton, FieldRow, FormDialog, MoneyField, SelectField, SwitchField } from "../../kit";
 import { TextField, useForm } from "../../kit";
 import { badAmount } from "../checks";
@@ -26,43 +27,67 @@ export function RateDialog({ name, deck, rate, onClose }: Props) {
     validate: ({ prefix, increments, ...prices }) => ({
       prefix: /^\+\d{0,15}$/.test(prefix)
         ? others.some((other) => keyOf(other) === keyOf({ prefix, ...prices })) &&
-          "This prefix already has a rate for these calls."
-        : "Enter + and digits, such as +44.",
-      origins: !!prices.origins?.some((origin) => !/^\+\d{1,15}$/.test(origin)) && "Enter prefixes such as +33.",
-      increments: !/^\d+\/\d+$/.test(increments ?? "1/1") && "Enter two numbers of seconds, such as 60/1.",
+          t("This prefix already has a rate for these calls.")
+        : t("Enter + and digits, such as +44."),
+      origins: !!prices.origins?.some((origin) => !/^\+\d{1,15}$/.test(origin)) && t("Enter prefixes such as +33."),
+      increments: !/^\d+\/\d+$/.test(increments ?? "1/1") && t("Enter two numbers of seconds, such as 60/1."),
       per_minute: badAmount(prices.per_minute),
       off_peak: badAmount(prices.off_peak),
       connect: badAmount(prices.connect),
       minimum: badAmount(prices.minimum),
     }),
     onSubmit: (edited) => save([...others, edited.barred ? { ...edited, per_minute: "0" } : edited]),
-    success: "Rate saved",
+    success: t("Rate saved"),
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={rate ? `Rate for ${rate.prefix}` : "Add rate"} size="lg" onClose={onClose}>
+    <FormDialog
+      form={form}
+      title={rate ? t("Rate for {prefix}", { prefix: rate.prefix }) : t("Add rate")}
+      size="lg"
+      onClose={onClose}
+    >
       <FieldRow>
-        <TextField name="prefix" label="Prefix" required placeholder="+44" data-autofocus />
-        <TextField name="name" label="Destination" placeholder="United Kingdom" />
-        <MoneyField name="per_minute" label="Price per minute" required={!form.values.barred} currency={currency} />
-        <TextField name="increments" label="Billing increments" placeholder="1/1" />
-        <MoneyField name="off_peak" label="Off-peak price" placeholder="Same price" currency={currency} />
-        <MoneyField name="connect" label="Connection fee" currency={currency} />
-        <MoneyField name="minimum" label="Minimum charge" currency={currency} />
-        <SelectField name="class" label="Number class" options={CLASS_OPTIONS} clearable placeholder="Automatic" />
-        <SelectField name="jurisdiction" label="US jurisdiction" options={JURISDICTION_OPTIONS} clearable />
+        <TextField name="prefix" label={t("Prefix")} required placeholder="+44" data-autofocus />
+        <TextField name="name" label={t("Destination")} placeholder={t("United Kingdom")} />
+        <MoneyField
+          name="per_minute"
+          label={t("Price per minute")}
+          required={!form.values.barred}
+          currency={currency}
+        />
+        <TextField name="increments" label={t("Billing increments")} placeholder="1/1" />
+        <MoneyField name="off_peak" label={t("Off-peak price")} placeholder={t("Same price")} currency={currency} />
+        <MoneyField name="connect" label={t("Connection fee")} currency={currency} />
+        <MoneyField name="minimum" label={t("Minimum charge")} currency={currency} />
+        <SelectField
+          name="class"
+          label={t("Number class")}
+          options={CLASS_OPTIONS}
+          clearable
+          placeholder={t("Automatic")}
+        />
+        <SelectField name="jurisdiction" label={t("US jurisdiction")} options={JURISDICTION_OPTIONS} clearable />
       </FieldRow>
-      <PrefixesField name="origins" label="Origins" description="The rate applies to caller IDs that start so." />
-      <SwitchField name="barred" label="Barred" description="Calls are refused, or LCR skips this deck's carrier." />
+      <PrefixesField
+        name="origins"
+        label={t("Origins")}
+        description={t("The rate applies to caller IDs that start so.")}
+      />
+      <SwitchField
+        name="barred"
+        label={t("Barred")}
+        description={t("Calls are refused, or LCR skips this deck's carrier.")}
+      />
       {others.length < rates.length && (
         <ConfirmButton
           w="fit-content"
-          title={`Delete the rate for ${rate?.prefix}?`}
-          message="A shorter prefix then prices these numbers. Without one, they cannot be called."
-          success="Rate deleted"
+          title={t("Delete the rate for {prefix}?", { prefix: rate?.prefix })}
+          message={t("A shorter prefix then prices these numbers. Without one, they cannot be called.")}
+          success={t("Rate deleted")}
           onConfirm={() => save(others).then(onClose)}
         >
-          Delete rate
+          {t("Delete rate")}
         </ConfirmButton>
       )}
     </FormDialog>

@@ -1,17 +1,23 @@
 import { Alert, Button, Checkbox, Group, Select, Stack } from "@mantine/core";
 import { CircleAlert } from "lucide-react";
-import { Section, SimpleTable, plural } from "../../kit";
+import { t } from "../../i18n";
+import { Section, SimpleTable } from "../../kit";
 import { FIELDS, IGNORE, type Pair, type SheetColumn, refersTo, withColumn, withPair } from "./mapping";
 import { fixesOf, inWords } from "./messages";
 import { ReadingOptions } from "./ReadingOptions";
 import type { ImportJob, Reading } from "./useImport";
 
-const OPTIONS = Object.entries({ [IGNORE]: "Skip this column", ...FIELDS }).map(([value, label]) => ({ value, label }));
+const OPTIONS = Object.entries({ [IGNORE]: t("Skip this column"), ...FIELDS }).map(([value, label]) => ({
+  value,
+  label,
+}));
 
-const titleOf = ({ header, number }: SheetColumn) => header || `Column ${number}`;
+const titleOf = ({ header, number }: SheetColumn) => header || t("Column {number}", { number });
 
 function Problems({ problems, onFix }: { problems: string[]; onFix: (pairs: Pair[]) => void }) {
-  const title = `${plural(problems.length, "problem prevents", "problems prevent")} the import`;
+  const title = t("{count, plural, one {# problem prevents} other {# problems prevent}} the import", {
+    count: problems.length,
+  });
   return (
     <Alert color="red" icon={<CircleAlert size={18} />} title={title}>
       <Stack gap="sm">
@@ -44,8 +50,8 @@ export function ColumnsStep({ job: { pairs, savesMapping }, reading: { columns, 
     const chosen = pairs.find((pair) => refersTo(pair, column))?.[0];
     return (
       <Select
-        aria-label={`Read ${titleOf(column)} as`}
-        placeholder={column.field === undefined ? "Detect automatically" : "Not used"}
+        aria-label={t("Read {column} as", { column: titleOf(column) })}
+        placeholder={column.field === undefined ? t("Detect automatically") : t("Not used")}
         data={OPTIONS}
         searchable
         clearable={chosen !== undefined}
@@ -56,32 +62,32 @@ export function ColumnsStep({ job: { pairs, savesMapping }, reading: { columns, 
   };
   const reset = (
     <Button size="xs" variant="default" onClick={() => setPairs([])}>
-      Reset mapping
+      {t("Reset mapping")}
     </Button>
   );
   return (
     <>
       {problems.length > 0 && <Problems problems={problems} onFix={(fix) => setPairs(fix.reduce(withPair, pairs))} />}
       <Section
-        title="Columns"
-        description="Tandem recognises the usual headers. A sheet needs a prefix and a price."
+        title={t("Columns")}
+        description={t("Tandem recognises the usual headers. A sheet needs a prefix and a price.")}
         actions={pairs.length > 0 && reset}
       >
         {columns.length > 0 && (
           <SimpleTable
-            label="Columns"
+            label={t("Columns")}
             rows={columns}
             rowKey={({ number }) => number}
             columns={[
-              { header: "Column", cell: titleOf },
-              columns.some((column) => column.first_value) && { header: "First value", cell: (c) => c.first_value },
-              { header: "Read as", cell: picker },
+              { header: t("Column"), cell: titleOf },
+              columns.some((column) => column.first_value) && { header: t("First value"), cell: (c) => c.first_value },
+              { header: t("Read as"), cell: picker },
             ]}
           />
         )}
         <ReadingOptions pairs={pairs} columns={columns} onChange={setPairs} />
         <Checkbox
-          label="Remember this mapping for the next import"
+          label={t("Remember this mapping for the next import")}
           checked={savesMapping}
           onChange={(event) => onChange({ savesMapping: event.currentTarget.checked })}
         />

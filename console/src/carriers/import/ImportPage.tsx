@@ -1,7 +1,8 @@
 import { Button, Group, Stepper } from "@mantine/core";
 import { useRef, useState } from "react";
 import { useGet } from "../../api";
-import { Loaded, Page, plural, toast, useAction, useLeaveGuard, useNavigate, useParam } from "../../kit";
+import { t } from "../../i18n";
+import { Loaded, Page, toast, useAction, useLeaveGuard, useNavigate, useParam } from "../../kit";
 import type { Deck } from "../decks/rates";
 import { DECKS, deckPath } from "../paths";
 import { ColumnsStep } from "./ColumnsStep";
@@ -25,16 +26,16 @@ function Wizard({ name, deck }: { name: string; deck: Deck }) {
   const apply = useAction(() => sendSheet(job, false), {
     onSuccess: ({ rows }) => {
       isDone.current = true;
-      toast.success(`${plural(rows, "rate")} imported`);
+      toast.success(t("{count, plural, one {# rate} other {# rates}} imported", { count: rows }));
       navigate(deckPath(name));
     },
   });
   return (
     <>
       <Stepper active={step} size="xs" wrap={false} allowNextStepsSelect={false} onStepClick={setStep}>
-        <Stepper.Step label="Upload" />
-        <Stepper.Step label="Map columns" />
-        <Stepper.Step label="Preview" />
+        <Stepper.Step label={t("Upload")} />
+        <Stepper.Step label={t("Map columns")} />
+        <Stepper.Step label={t("Preview")} />
       </Stepper>
       {step === UPLOAD && <UploadStep job={job} currency={deck.currency} onChange={change} />}
       {step === COLUMNS && (
@@ -45,21 +46,21 @@ function Wizard({ name, deck }: { name: string; deck: Deck }) {
       {step === PREVIEW && preview && <PreviewStep preview={preview} job={job} currency={deck.currency} />}
       <Group justify="flex-end" gap="xs">
         <Button variant="default" onClick={() => (step > UPLOAD ? setStep(step - 1) : navigate(deckPath(name)))}>
-          {step > UPLOAD ? "Back" : "Cancel"}
+          {step > UPLOAD ? t("Back") : t("Cancel")}
         </Button>
         {step === UPLOAD && (
           <Button disabled={!job.upload} onClick={() => setStep(COLUMNS)}>
-            Continue
+            {t("Continue")}
           </Button>
         )}
         {step === COLUMNS && (
           <Button disabled={!preview} loading={reading.isFetching} onClick={() => setStep(PREVIEW)}>
-            Preview changes
+            {t("Preview changes")}
           </Button>
         )}
         {step === PREVIEW && (
           <Button disabled={!preview} loading={apply.isPending} onClick={() => apply.run()}>
-            Apply rates
+            {t("Apply rates")}
           </Button>
         )}
       </Group>
@@ -71,7 +72,7 @@ export default function ImportPage() {
   const name = useParam("name");
   const deck = useGet("/v1/rate-decks/{key}", { path: { key: name }, live: false });
   return (
-    <Page title="Import rate sheet" breadcrumbs={[DECKS, { label: name, href: deckPath(name) }]} width="narrow">
+    <Page title={t("Import rate sheet")} breadcrumbs={[DECKS, { label: name, href: deckPath(name) }]} width="narrow">
       <Loaded query={deck}>{(found) => <Wizard name={name} deck={found} />}</Loaded>
     </Page>
   );

@@ -1,7 +1,8 @@
 import { Alert, List, Pagination, Text } from "@mantine/core";
 import { Info, TriangleAlert } from "lucide-react";
 import { useState } from "react";
-import { Section, SimpleTable, Stat, StatGrid, formatDateTime, formatNumber, plural } from "../../kit";
+import { t } from "../../i18n";
+import { Section, SimpleTable, Stat, StatGrid, formatDateTime, formatNumber } from "../../kit";
 import { type Rate, describeRate, keyOf } from "../decks/rates";
 import { destinationOf } from "../destination";
 import { inWords, scheduledVersionIn } from "./messages";
@@ -10,7 +11,7 @@ import type { ImportJob, Preview } from "./useImport";
 
 const PAGE_SIZE = 15;
 
-const prefixes = (count: number) => plural(count, "prefix", "prefixes");
+const prefixes = (count: number) => t("{count, plural, one {# prefix} other {# prefixes}}", { count });
 
 type Change = Preview["changes"][number];
 
@@ -23,42 +24,46 @@ const destination = ({ prefix, before, after }: Change) =>
   [after, before].find((rate) => rate?.prefix === prefix)?.name ?? destinationOf(prefix);
 
 function describeChange({ prefix, before, after }: Change): string {
-  if (!after) return "Removed, no longer callable";
-  if (after.prefix !== prefix) return `Removed, falls back to ${after.prefix}`;
-  if (after.barred) return "Barred";
-  if (!before) return "Added";
-  return before.prefix === prefix ? "New price" : `Added, was priced by ${before.prefix}`;
+  if (!after) return t("Removed, no longer callable");
+  if (after.prefix !== prefix) return t("Removed, falls back to {prefix}", { prefix: after.prefix });
+  if (after.barred) return t("Barred");
+  if (!before) return t("Added");
+  return before.prefix === prefix ? t("New price") : t("Added, was priced by {prefix}", { prefix: before.prefix });
 }
 
 function describeIgnored(headers: string[]): string {
   const names = headers.map((header) => `“${header}”`).join(", ");
-  const subject = headers.length === 1 ? `The column ${names} is` : `The columns ${names} are`;
-  return `${subject} not imported.`;
+  const subject =
+    headers.length === 1 ? t("The column {names} is", { names }) : t("The columns {names} are", { names });
+  return t("{subject} not imported.", { subject });
 }
 
 function Changes({ preview, currency }: { preview: Preview; currency?: string }) {
   const [page, setPage] = useState(1);
   const { changes } = preview;
   const all = countChanges(preview);
-  const price = (rate?: Rate | null) => (rate ? describeRate(rate, currency) : "No rate");
-  const partial = `The first ${formatNumber(changes.length)} of ${plural(all, "change")}.`;
+  const price = (rate?: Rate | null) => (rate ? describeRate(rate, currency) : t("No rate"));
+  const partial = t("The first {count} of {count2, plural, one {# change} other {# changes}}.", {
+    count: formatNumber(changes.length),
+    count2: all,
+  });
   return (
     <Section
-      title="Changes"
-      description={all > changes.length ? partial : "Only prefixes whose price changes are listed."}
+      title={t("Changes")}
+      description={all > changes.length ? partial : t("Only prefixes whose price changes are listed.")}
     >
       <SimpleTable
-        label="Changes"
+        label={t("Changes")}
         rows={changes.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE)}
         rowKey={({ prefix, before, after }) => [prefix, before && keyOf(before), after && keyOf(after)].join("/")}
         columns={[
-          { header: "Prefix", cell: ({ prefix }) => prefix },
-          { header: "Destination", secondary: true, cell: destination },
-          { header: "Change", cell: describeChange },
-          { header: "Before", cell: ({ before }) => price(before) },
-          { header: "After", cell: ({ after }) => price(after) },
+          { header: t("Prefix"), cell: ({ prefix }) => prefix },
+          { header: t("Destination"), secondary: true, cell: destination },
+          { header: t("Change|noun"), cell: describeChange },
+          { header: t("Before"), cell: ({ before }) => price(before) },
+          { header: t("After"), cell: ({ after }) => price(after) },
         ]}
-        empty={{ title: "No prices change", description: "Every number costs the same as before." }}
+        empty={{ title: t("No prices change"), description: t("Every number costs the same as before.") }}
       />
       {changes.length > PAGE_SIZE && (
         <Pagination
@@ -66,7 +71,7 @@ function Changes({ preview, currency }: { preview: Preview; currency?: string })
           total={Math.ceil(changes.length / PAGE_SIZE)}
           value={page}
           onChange={setPage}
-          getControlProps={(control) => ({ "aria-label": `${control} page` })}
+          getControlProps={(control) => ({ "aria-label": control === "next" ? t("Next page") : t("Previous page") })}
         />
       )}
     </Section>
@@ -76,40 +81,50 @@ function Changes({ preview, currency }: { preview: Preview; currency?: string })
 export function PreviewStep({ preview, job, currency }: { preview: Preview; job: ImportJob; currency?: string }) {
   const { rows, ending, dearer, later = [], notes = [], changes, unread_columns: ignored } = preview;
   const fallbacks = changes.filter(fallsBack).length;
-  const atLeast = countChanges(preview) > changes.length ? "at least " : "";
-  const versions = later.map(
-    ({ since, rows, changed }) =>
-      `A further version takes effect on ${formatDateTime(since)}: ${prefixes(rows)}, ${changed} changed.`,
+  const atLeast = countChanges(preview) > changes.length ? `${t("at least")} ` : "";
+  const versions = later.map(({ since, rows, changed }) =>
+    t("A further version takes effect on {since}: {rows}, {changed} changed.", {
+      since: formatDateTime(since),
+      rows: prefixes(rows),
+      changed,
+    }),
   );
   const remarks = [...versions, ...notes.filter((note) => !scheduledVersionIn(note)).map(inWords)];
   if (ignored.length > 0) remarks.push(describeIgnored(ignored));
   return (
     <>
       <Text size="sm">
-        {job.upload?.file.name} has {prefixes(rows)}, effective from {formatDateTime(preview.since)}. The sheet replaces
-        all of the deck's own rates. Prices are compared for a three-minute call.
+        {t(
+          "{name} has {rows}, effective from {since}. The sheet replaces all of the deck's own rates. Prices " +
+            "are compared for a three-minute call.",
+          { name: job.upload?.file.name, rows: prefixes(rows), since: formatDateTime(preview.since) },
+        )}
       </Text>
       <ScheduledVersions deck={job.deck} notes={notes} />
       <StatGrid>
-        <Stat label="Newly callable" value={formatNumber(preview.new)} />
-        <Stat label="Price increases" value={formatNumber(dearer)} tone={dearer ? "warning" : undefined} />
-        <Stat label="Price decreases" value={formatNumber(preview.cheaper)} />
-        <Stat label="No longer callable" value={formatNumber(ending)} tone={ending ? "bad" : undefined} />
+        <Stat label={t("Newly callable")} value={formatNumber(preview.new)} />
+        <Stat label={t("Price increases")} value={formatNumber(dearer)} tone={dearer ? "warning" : undefined} />
+        <Stat label={t("Price decreases")} value={formatNumber(preview.cheaper)} />
+        <Stat label={t("No longer callable")} value={formatNumber(ending)} tone={ending ? "bad" : undefined} />
       </StatGrid>
       {ending > 0 && (
         <Alert color="yellow" icon={<TriangleAlert size={18} />}>
-          The import removes or bars {prefixes(ending)}. No shorter prefix in the sheet prices those numbers.
+          {t("The import removes or bars {ending}. No shorter prefix in the sheet prices those numbers.", {
+            ending: prefixes(ending),
+          })}
         </Alert>
       )}
       {fallbacks > 0 && (
         <Alert color="yellow" icon={<TriangleAlert size={18} />}>
-          The import removes {atLeast}
-          {prefixes(fallbacks)} whose numbers fall back to the price of a shorter prefix. The totals count each as a
-          price increase or decrease.
+          {t(
+            "The import removes {atLeast}{fallbacks} whose numbers fall back to the price of a shorter prefix. " +
+              "The totals count each as a price increase or decrease.",
+            { atLeast, fallbacks: prefixes(fallbacks) },
+          )}
         </Alert>
       )}
       {remarks.length > 0 && (
-        <Alert role="note" icon={<Info size={18} />} title="Notes on this sheet">
+        <Alert role="note" icon={<Info size={18} />} title={t("Notes on this sheet")}>
           <List size="sm">
             {remarks.map((remark) => (
               <List.Item key={remark}>{remark}</List.Item>

@@ -1,6 +1,7 @@
 // The parts of a mapping that concern the whole file.
 
 import { Accordion, Select, Stack, TagsInput, TextInput } from "@mantine/core";
+import { t } from "../../i18n";
 import { FieldRow } from "../../kit";
 import { CHOICES, IGNORE, type Pair, type SheetColumn, TEXTS, refersTo, valueOf, withOption } from "./mapping";
 
@@ -17,7 +18,7 @@ export function ReadingOptions({ pairs, columns, onChange }: Props) {
   return (
     <Accordion variant="contained">
       <Accordion.Item value="options">
-        <Accordion.Control fz="sm">Reading options</Accordion.Control>
+        <Accordion.Control fz="sm">{t("Reading options")}</Accordion.Control>
         <Accordion.Panel>
           <Stack>
             <FieldRow>
@@ -25,7 +26,7 @@ export function ReadingOptions({ pairs, columns, onChange }: Props) {
                 <Select
                   key={name}
                   label={label}
-                  placeholder="Automatic"
+                  placeholder={t("Automatic")}
                   clearable
                   data={Object.entries(values).map(([value, label]) => ({ value, label }))}
                   value={valueOf(pairs, name) ?? null}
@@ -37,7 +38,7 @@ export function ReadingOptions({ pairs, columns, onChange }: Props) {
                 <TextInput
                   key={`${name}=${valueOf(pairs, name)}`}
                   label={label}
-                  placeholder={`For example ${example}`}
+                  placeholder={t("For example {example}", { example })}
                   defaultValue={valueOf(pairs, name)}
                   onKeyDown={(event) => event.key === "Enter" && event.currentTarget.blur()}
                   onBlur={(event) => onChange(withOption(pairs, name, event.currentTarget.value.trim()))}
@@ -45,8 +46,8 @@ export function ReadingOptions({ pairs, columns, onChange }: Props) {
               ))}
             </FieldRow>
             <TagsInput
-              label="Skipped text"
-              description="Text outside the table that does not apply, such as “line 3” or “Cover”."
+              label={t("Skipped text")}
+              description={t("Text outside the table that does not apply, such as “line 3” or “Cover”.")}
               value={pairs.filter(skipsLine).map(([, line]) => line)}
               onChange={skipLines}
             />

@@ -1,6 +1,7 @@
 import { Alert, Group } from "@mantine/core";
 import { TriangleAlert } from "lucide-react";
 import { api } from "../../api";
+import { t } from "../../i18n";
 import { ConfirmButton, formatDateTime } from "../../kit";
 import { useVersions } from "../decks/rates";
 import { scheduledVersionIn } from "./messages";
@@ -19,20 +20,20 @@ export function ScheduledVersions({ deck, notes }: { deck: string; notes: string
         key={id}
         color="yellow"
         icon={<TriangleAlert size={18} />}
-        title="A scheduled version will replace these rates"
+        title={t("A scheduled version will replace these rates")}
       >
         <Group justify="space-between" gap="xs">
-          On {since}, a version from an earlier import replaces all rates of this sheet.
+          {t("On {since}, a version from an earlier import replaces all rates of this sheet.", { since })}
           <ConfirmButton
             size="xs"
-            title={`Withdraw the version of ${since}?`}
-            message="Its rates will not take effect, even if you cancel this import."
-            success="Version withdrawn"
+            title={t("Withdraw the version of {since}?", { since })}
+            message={t("Its rates will not take effect, even if you cancel this import.")}
+            success={t("Version withdrawn")}
             onConfirm={() =>
               api.delete("/v1/rate-decks/{key}/versions/{version}", { path: { key: deck, version: id } })
             }
           >
-            Withdraw scheduled version
+            {t("Withdraw scheduled version")}
           </ConfirmButton>
         </Group>
       </Alert>

@@ -2,6 +2,7 @@ import { Button, FileButton, Stack, Text, TextInput, ThemeIcon } from "@mantine/
 import { FileSpreadsheet } from "lucide-react";
 import type { DragEvent } from "react";
 import { randomHex } from "../../api";
+import { t } from "../../i18n";
 import { Section, formatBytes } from "../../kit";
 import classes from "../carriers.module.css";
 import type { ImportJob } from "./useImport";
@@ -25,28 +26,33 @@ export function UploadStep({ job: { upload, since }, currency, onChange }: Props
     onClick: ({ currentTarget }: { currentTarget: HTMLInputElement }) => (currentTarget.value = ""),
   };
   return (
-    <Section title="Rate sheet" description={`Prices must be in ${currency}. Nothing changes before the last step.`}>
+    <Section
+      title={t("Rate sheet")}
+      description={t("Prices must be in {currency}. Nothing changes before the last step.", { currency })}
+    >
       <Stack className={classes.dropZone} align="center" gap={6} onDragOver={(e) => e.preventDefault()} onDrop={drop}>
         <ThemeIcon variant="light" size={44} radius="xl">
           <FileSpreadsheet size={22} />
         </ThemeIcon>
-        <Text fw={600}>{upload?.file.name ?? "Drop the carrier's file here"}</Text>
+        <Text fw={600}>{upload?.file.name ?? t("Drop the carrier's file here")}</Text>
         <Text size="sm" c="dimmed">
-          {upload ? formatBytes(upload.file.size) : "CSV, XLSX or ZIP, up to 256 MiB"}
+          {upload ? formatBytes(upload.file.size) : t("CSV, XLSX or ZIP, up to 256 MiB")}
         </Text>
         <FileButton accept={FILE_TYPES} onChange={choose} inputProps={inputProps}>
           {(props) => (
             <Button variant="default" {...props}>
-              {upload ? "Choose another file" : "Choose file"}
+              {upload ? t("Choose another file") : t("Choose file")}
             </Button>
           )}
         </FileButton>
       </Stack>
       <TextInput
         type="datetime-local"
-        label="Effective from"
-        description="In your time zone. If empty, rates apply at once, or from their date in the sheet. A past time
-          corrects the carrier costs of past calls."
+        label={t("Effective from")}
+        description={t(
+          "In your time zone. If empty, rates apply at once, or from their date in the sheet. A past time " +
+            "corrects the carrier costs of past calls.",
+        )}
         maw={440}
         value={since}
         onChange={(event) => onChange({ since: event.currentTarget.value })}

@@ -1,5 +1,7 @@
 // A rate sheet's mapping: which column holds which field, and the options for reading the file.
 
+import { t } from "../../i18n";
+
 /** A field and its column, or an option and its value. */
 export type Pair = [name: string, value: string];
 
@@ -14,55 +16,55 @@ export interface SheetColumn {
 export const IGNORE = "ignore";
 
 export const FIELDS: Record<string, string> = {
-  prefix: "Prefix",
-  per_minute: "Price per minute",
-  increments: "Billing increments",
-  connect: "Connection fee",
-  minimum: "Minimum charge",
-  off_peak: "Off-peak price",
-  since: "Effective date",
-  until: "End date",
-  country_code: "Country code",
-  area_code: "Area code",
+  prefix: t("Prefix"),
+  per_minute: t("Price per minute"),
+  increments: t("Billing increments"),
+  connect: t("Connection fee"),
+  minimum: t("Minimum charge"),
+  off_peak: t("Off-peak price"),
+  since: t("Effective date"),
+  until: t("End date"),
+  country_code: t("Country code"),
+  area_code: t("Area code"),
   npa: "NPA",
   nxx: "NXX",
-  name: "Destination name",
-  origin: "Caller origin",
-  jurisdiction: "US jurisdiction",
-  interstate: "Interstate price",
-  intrastate: "Intrastate price",
-  indeterminate: "Indeterminate price",
-  eea: "Price from the EEA",
-  barred: "Blocked (yes or no)",
-  new_rate: "New price",
-  old_rate: "Old price",
-  first_s: "First increment",
-  next_s: "Subsequent increment",
-  class: "Number class",
-  currency: "Currency",
-  status: "Status",
-  change: "Change indicator",
+  name: t("Destination name"),
+  origin: t("Caller origin"),
+  jurisdiction: t("US jurisdiction"),
+  interstate: t("Interstate price"),
+  intrastate: t("Intrastate price"),
+  indeterminate: t("Indeterminate price"),
+  eea: t("Price from the EEA"),
+  barred: t("Blocked (yes or no)"),
+  new_rate: t("New price"),
+  old_rate: t("Old price"),
+  first_s: t("First increment"),
+  next_s: t("Subsequent increment"),
+  class: t("Number class"),
+  currency: t("Currency"),
+  status: t("Status"),
+  change: t("Change indicator"),
 };
 
 /** The options that have a fixed set of values. */
 export const CHOICES: Record<string, { label: string; values: Record<string, string> }> = {
-  unit: { label: "Unit of amounts", values: { whole: "Amounts are whole units", cents: "Amounts are cents" } },
-  dates: { label: "Date order", values: { dmy: "Day comes first", mdy: "Month comes first" } },
-  struck: { label: "Struck-out rows", values: { skip: "Skip struck-out rows", read: "Read struck-out rows" } },
-  thousands: { label: "Thousands separators", values: { ignore: "Read 336,337 as one prefix" } },
+  unit: { label: t("Unit of amounts"), values: { whole: t("Amounts are whole units"), cents: t("Amounts are cents") } },
+  dates: { label: t("Date order"), values: { dmy: t("Day comes first"), mdy: t("Month comes first") } },
+  struck: { label: t("Struck-out rows"), values: { skip: t("Skip struck-out rows"), read: t("Read struck-out rows") } },
+  thousands: { label: t("Thousands separators"), values: { ignore: t("Read 336,337 as one prefix") } },
 };
 
 /** The options that take any text, each with an example. */
 export const TEXTS: Record<string, { label: string; example: string }> = {
-  default_increments: { label: "Default increments", example: "60/1" },
-  default_connect: { label: "Default connection fee", example: "0.05" },
-  default_minimum: { label: "Default minimum charge", example: "0.10" },
-  default_since: { label: "Default effective date", example: "2030-01-31" },
-  callers: { label: "Callers' prefix", example: "44" },
-  group: { label: "Group of origins", example: "Zone 1: 33 49" },
-  sheet: { label: "Worksheet", example: "Prices" },
-  file: { label: "File in the archive", example: "rates.csv" },
-  encoding: { label: "Text encoding", example: "windows-1251" },
+  default_increments: { label: t("Default increments"), example: "60/1" },
+  default_connect: { label: t("Default connection fee"), example: "0.05" },
+  default_minimum: { label: t("Default minimum charge"), example: "0.10" },
+  default_since: { label: t("Default effective date"), example: "2030-01-31" },
+  callers: { label: t("Callers' prefix"), example: "44" },
+  group: { label: t("Group of origins"), example: t("Zone 1: 33 49") },
+  sheet: { label: t("Worksheet"), example: t("Prices") },
+  file: { label: t("File in the archive"), example: "rates.csv" },
+  encoding: { label: t("Text encoding"), example: "windows-1251" },
 };
 
 /** Reads a deck's saved mapping. */

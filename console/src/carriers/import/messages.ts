@@ -1,5 +1,6 @@
 // The importer's messages advise command-line flags. This module turns that advice into buttons.
 
+import { t } from "../../i18n";
 import { formatDateTime } from "../../kit";
 import { CHOICES, FIELDS, IGNORE, type Pair, type SheetColumn, TEXTS } from "./mapping";
 
@@ -21,9 +22,9 @@ function unquote(value: string): string {
 }
 
 function describe([name, value]: Pair): string | undefined {
-  if (name === IGNORE) return `Skip “${value}”`;
-  if (name in FIELDS) return `Read “${value}” as ${FIELDS[name]}`;
-  if (name === "sheet" || name === "file") return `Read only “${value}”`;
+  if (name === IGNORE) return t("Skip “{value}”", { value });
+  if (name in FIELDS) return t("Read “{value}” as {value2}", { value, value2: FIELDS[name] });
+  if (name === "sheet" || name === "file") return t("Read only “{value}”", { value });
   return CHOICES[name]?.values[value];
 }
 
@@ -44,7 +45,7 @@ export function inWords(message: string): string {
     .replace(ADVICE, "")
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => formatDateTime(time))
     .replace(/"([^"]*)"|\b[a-z]+_[a-z]+\b/g, (name, cell) => (cell === undefined ? label(name) : `“${cell}”`));
-  const advice = option ? ` See “${option.label}” under “Reading options”.` : "";
+  const advice = option ? ` ${t("See “{label}” under “Reading options”.", { label: option.label })}` : "";
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.${advice}`;
 }
 

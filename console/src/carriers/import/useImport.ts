@@ -2,6 +2,7 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { ApiError, type Schemas, api, errorText } from "../../api";
+import { verbatim } from "../../i18n";
 import { type Pair, type SheetColumn, formatPairs, withOption } from "./mapping";
 import { columnsIn } from "./messages";
 
@@ -31,7 +32,7 @@ export function sendSheet({ deck, upload, since, pairs, savesMapping }: ImportJo
 /** A refusal lists no columns, except the one for a mapping that names an unknown column. */
 async function findColumns(job: ImportJob): Promise<SheetColumn[]> {
   const options = job.pairs.filter(([name]) => ["sheet", "file", "encoding"].includes(name));
-  const pairs = withOption(options, "prefix", "(no such column)");
+  const pairs = withOption(options, "prefix", verbatim("(no such column)"));
   const refusal: unknown = await sendSheet({ ...job, pairs, savesMapping: false }, true).catch((error) => error);
   return refusal instanceof ApiError ? columnsIn(refusal.errors[0] ?? refusal.message) : [];
 }

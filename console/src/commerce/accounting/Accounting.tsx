@@ -3,6 +3,7 @@ import { BookOpen, Download, Lock, ReceiptText, Scale } from "lucide-react";
 import { useState } from "react";
 import { type Query, type Schemas, apiUrl, download, useSession } from "../../api";
 import { PeriodPicker, dateText, usePeriod } from "../../dashboard/period";
+import { t } from "../../i18n";
 import {
   type Column,
   DataTable,
@@ -26,13 +27,13 @@ type Aged = Schemas["AgedReceivableView"];
 /** Ledger amounts are exact to a millionth. */
 const LEDGER_DECIMALS = 6;
 const AGES = [
-  ["not_due", "Not due"],
-  ["overdue_1_30", "1–30 days"],
-  ["overdue_31_60", "31–60 days"],
-  ["overdue_61_90", "61–90 days"],
-  ["overdue_over_90", "Over 90 days"],
-  ["uninvoiced", "On no invoice"],
-  ["total", "Total"],
+  ["not_due", t("Not due")],
+  ["overdue_1_30", t("1–30 days")],
+  ["overdue_31_60", t("31–60 days")],
+  ["overdue_61_90", t("61–90 days")],
+  ["overdue_over_90", t("Over 90 days")],
+  ["uninvoiced", t("On no invoice")],
+  ["total", t("Total")],
 ] as const;
 
 function Journal({ period }: { period: Query }) {
@@ -44,7 +45,7 @@ function Journal({ period }: { period: Query }) {
     <DataTable
       id="journal"
       list="/v1/journal"
-      label="Journal"
+      label={t("Journal")}
       query={query}
       search={false}
       live={false}
@@ -56,10 +57,10 @@ function Journal({ period }: { period: Query }) {
             loading={saving.isPending}
             onClick={() => saving.run()}
           >
-            Export for hledger
+            {t("Export for hledger")}
           </Button>
           <Switch
-            label="Summary by document and payment"
+            label={t("Summary by document and payment")}
             m={8}
             checked={query.summary}
             onChange={(event) => setSummary(event.currentTarget.checked ? "yes" : null)}
@@ -68,15 +69,15 @@ function Journal({ period }: { period: Query }) {
       }
       rowKey={({ id, debit, credit }) => `${id}/${debit}/${credit}`}
       columns={[
-        { header: "Customer", cell: (entry) => tenantName(entry.tenant) },
-        { header: "Date", cell: (entry) => <span className="no-wrap">{formatDate(entry.date, "UTC")}</span> },
-        { header: "Kind", cell: (entry) => humanize(entry.kind) },
-        query.summary && { header: "Document", cell: (entry) => entry.invoice },
-        { header: "Debit", secondary: true, cell: (entry) => entry.debit },
-        { header: "Credit", secondary: true, cell: (entry) => entry.credit },
-        { header: "Amount", align: "right", cell: (one) => formatMoney(one.amount, one.currency, LEDGER_DECIMALS) },
+        { header: t("Customer"), cell: (entry) => tenantName(entry.tenant) },
+        { header: t("Date"), cell: (entry) => <span className="no-wrap">{formatDate(entry.date, "UTC")}</span> },
+        { header: t("Kind"), cell: (entry) => humanize(entry.kind) },
+        query.summary && { header: t("Document"), cell: (entry) => entry.invoice },
+        { header: t("Debit"), secondary: true, cell: (entry) => entry.debit },
+        { header: t("Credit|side"), secondary: true, cell: (entry) => entry.credit },
+        { header: t("Amount"), align: "right", cell: (one) => formatMoney(one.amount, one.currency, LEDGER_DECIMALS) },
       ]}
-      empty={{ icon: BookOpen, title: "No entries in this period" }}
+      empty={{ icon: BookOpen, title: t("No entries in this period") }}
     />
   );
 }
@@ -86,22 +87,22 @@ function Balances({ query }: { query: Query }) {
     <DataTable
       id="balances"
       list="/v1/reports/balances"
-      label="Closing balances"
+      label={t("Closing balances")}
       query={query}
-      search="Customer"
+      search={t("Customer")}
       live={false}
       rowKey={(row) => row.tenant}
       columns={[
-        { header: "Customer", sort: "tenant", cell: (row) => tenantName(row.tenant) },
-        { header: "Reseller", secondary: true, cell: (row) => tenantName(row.reseller) },
+        { header: t("Customer"), sort: "tenant", cell: (row) => tenantName(row.tenant) },
+        { header: t("Reseller"), secondary: true, cell: (row) => tenantName(row.reseller) },
         {
-          header: "Balance at the period's end",
+          header: t("Balance at the period's end"),
           sort: "balance",
           align: "right",
           cell: (row) => formatMoney(row.balance, row.currency, LEDGER_DECIMALS),
         },
       ]}
-      empty={{ icon: Scale, title: "No accounts at this date" }}
+      empty={{ icon: Scale, title: t("No accounts at this date") }}
     />
   );
 }
@@ -117,17 +118,17 @@ function Receivables({ query }: { query: Query }) {
   return (
     <>
       <Text size="sm" c="dimmed">
-        What customers owe at the end of the period, by the days since it was due.
+        {t("What customers owe at the end of the period, by the days since it was due.")}
       </Text>
       <DataTable
         id="receivables"
         list="/v1/reports/receivables"
-        label="Aged receivables"
+        label={t("Aged receivables")}
         query={query}
-        search="Customer"
+        search={t("Customer")}
         rowKey={(row) => row.tenant}
-        columns={[{ header: "Customer", sort: "tenant", cell: (row) => tenantName(row.tenant) }, ...ages]}
-        empty={{ icon: ReceiptText, title: "No customer owes anything" }}
+        columns={[{ header: t("Customer"), sort: "tenant", cell: (row) => tenantName(row.tenant) }, ...ages]}
+        empty={{ icon: ReceiptText, title: t("No customer owes anything") }}
       />
     </>
   );
@@ -148,12 +149,14 @@ export default function Accounting() {
   };
   return (
     <Page
-      title="Accounting"
-      description="Documents and payments count on their date in the issuer's time zone, and charges in the customer's."
+      title={t("Accounting")}
+      description={t(
+        "Documents and payments count on their date in the issuer's time zone, and charges in the customer's.",
+      )}
       actions={
         <May to="POST /v1/closed-periods">
           <Button variant="default" leftSection={<Lock size={16} />} onClick={() => setClosing(true)}>
-            Close a period
+            {t("Close a period")}
           </Button>
         </May>
       }
@@ -162,7 +165,7 @@ export default function Accounting() {
         <PeriodPicker />
         {isOperator && (
           <Switch
-            label="Include resellers' customers"
+            label={t("Include resellers' customers")}
             mb={8}
             checked={!own}
             onChange={(event) => setResold(event.currentTarget.checked ? "yes" : null)}
@@ -171,11 +174,11 @@ export default function Accounting() {
       </Group>
       <PageTabs
         tabs={[
-          { value: "journal", label: "Journal", content: <Journal period={query} /> },
-          { value: "balances", label: "Balances", content: <Balances query={closing} /> },
-          { value: "receivables", label: "Receivables", content: <Receivables query={closing} /> },
-          { value: "tax", label: "Tax", content: <TaxReport query={query} /> },
-          { value: "closed", label: "Closed periods", content: <ClosedPeriods /> },
+          { value: "journal", label: t("Journal"), content: <Journal period={query} /> },
+          { value: "balances", label: t("Balances"), content: <Balances query={closing} /> },
+          { value: "receivables", label: t("Receivables"), content: <Receivables query={closing} /> },
+          { value: "tax", label: t("Tax"), content: <TaxReport query={query} /> },
+          { value: "closed", label: t("Closed periods"), content: <ClosedPeriods /> },
         ]}
       />
       {isClosing && <CloseDialog onClosed={showClosed} onCancel={() => setClosing(false)} />}

@@ -2,6 +2,7 @@ import { Button, Group, Text } from "@mantine/core";
 import { Banknote, Upload } from "lucide-react";
 import { useState } from "react";
 import { api } from "../../api";
+import { t } from "../../i18n";
 import {
   DataTable,
   DescriptionList,
@@ -23,26 +24,28 @@ function AssignDialog({ transfer, onClose }: { transfer: Transfer; onClose: () =
   const form = useForm<{ tenant: string; invoice?: string }>({
     initial: { tenant: suggested_tenant ?? "", invoice: suggested_invoice ?? undefined },
     onSubmit: (part) => api.post("/v1/bank-transfers/{id}/assign", { path: { id }, body: { parts: [part] } }),
-    success: "Bank transfer booked",
+    success: t("Bank transfer booked"),
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title="Assign a bank transfer" submitLabel="Book transfer" onClose={onClose}>
+    <FormDialog form={form} title={t("Assign a bank transfer")} submitLabel={t("Book transfer")} onClose={onClose}>
       <DescriptionList
         items={[
-          { label: "Amount", value: formatAmount(amount, currency) },
-          { label: "Payer", value: payer },
-          { label: "Text", value: text },
+          { label: t("Amount"), value: formatAmount(amount, currency) },
+          { label: t("Payer"), value: payer },
+          { label: t("Text"), value: text },
         ]}
       />
       <Text size="sm">
         <Outcome transfer={transfer} />
       </Text>
-      <PickerField name="tenant" kind="tenant" label="Customer" required />
+      <PickerField name="tenant" kind="tenant" label={t("Customer")} required />
       <TextField
         name="invoice"
-        label="Invoice"
-        description="It is settled first, and then the oldest unpaid invoices. Any surplus is added to the balance."
+        label={t("Invoice")}
+        description={t(
+          "It is settled first, and then the oldest unpaid invoices. Any surplus is added to the balance.",
+        )}
       />
     </FormDialog>
   );
@@ -50,20 +53,20 @@ function AssignDialog({ transfer, onClose }: { transfer: Transfer; onClose: () =
 
 function Actions({ transfer: { id, state }, onAssign }: { transfer: Transfer; onAssign: () => void }) {
   const ignoring = useAction(() => api.post("/v1/bank-transfers/{id}/ignore", { path: { id } }), {
-    success: "Bank transfer ignored",
+    success: t("Bank transfer ignored"),
   });
   if (state === "booked") return null;
   return (
     <Group gap={4} justify="flex-end">
       <May to="POST /v1/bank-transfers/{id}/assign">
         <Button size="xs" variant="default" onClick={onAssign}>
-          Assign
+          {t("Assign")}
         </Button>
       </May>
       {state === "unassigned" && (
         <May to="POST /v1/bank-transfers/{id}/ignore">
           <Button size="xs" variant="default" loading={ignoring.isPending} onClick={() => ignoring.run()}>
-            Ignore
+            {t("Ignore")}
           </Button>
         </May>
       )}
@@ -77,21 +80,21 @@ export default function BankTransfers() {
   const importButton = (
     <May to="POST /v1/bank-statements">
       <Button leftSection={<Upload size={15} />} onClick={() => setImporting(true)}>
-        Import statement
+        {t("Import statement")}
       </Button>
     </May>
   );
   return (
     <Page
-      title="Bank transfers"
-      description="The incoming transfers of your bank statements. Assign those that match no invoice."
+      title={t("Bank transfers")}
+      description={t("The incoming transfers of your bank statements. Assign those that match no invoice.")}
       actions={importButton}
     >
       <DataTable
         list="/v1/bank-transfers"
-        label="Bank transfers"
-        search="Payer, text or amount"
-        filters={[{ field: "state", label: "Status", options: toOptions(STATES) }]}
+        label={t("Bank transfers")}
+        search={t("Payer, text or amount")}
+        filters={[{ field: "state", label: t("Status"), options: toOptions(STATES) }]}
         rowKey={(transfer) => transfer.id}
         columns={[
           ...TRANSFER_COLUMNS,
@@ -99,8 +102,8 @@ export default function BankTransfers() {
         ]}
         empty={{
           icon: Banknote,
-          title: "No statement imported yet",
-          description: "Import a CAMT.053 or CSV file. Transfers that match an invoice are booked at once.",
+          title: t("No statement imported yet"),
+          description: t("Import a CAMT.053 or CSV file. Transfers that match an invoice are booked at once."),
         }}
       />
       {isImporting && <StatementDialog onClose={() => setImporting(false)} />}

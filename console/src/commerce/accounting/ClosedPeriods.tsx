@@ -3,6 +3,7 @@ import { Lock } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Schemas, api, useAll } from "../../api";
 import { dateText } from "../../dashboard/period";
+import { t } from "../../i18n";
 import { DataTable, FormDialog, NO_VALUE, SelectField, TextField, formatDate, useForm, useNow } from "../../kit";
 import { tenantName } from "../../kit/names";
 
@@ -16,26 +17,28 @@ export function CloseDialog({ onClosed, onCancel }: { onClosed: () => void; onCa
   const form = useForm<Schemas["ClosingBody"]>({
     initial: { until: `${month}-01` },
     onSubmit: (body) => api.post("/v1/closed-periods", { body }),
-    success: "Period closed",
+    success: t("Period closed"),
     onSuccess: onClosed,
   });
   const lastDay = dayBefore(form.values.until);
   return (
-    <FormDialog form={form} title="Close a period" submitLabel="Close period" danger onClose={onCancel}>
+    <FormDialog form={form} title={t("Close a period")} submitLabel={t("Close period")} danger onClose={onCancel}>
       <Text size="sm">
-        First wait for the period's invoices, import the bank statement, and assign its transfers. Whatever arrives
-        later counts on the first open day.
+        {t(
+          "First wait for the period's invoices, import the bank statement, and assign its transfers. Whatever " +
+            "arrives later counts on the first open day.",
+        )}
       </Text>
       <SelectField
         name="issuer"
-        label="Issuer"
-        placeholder="All books of your own customers"
+        label={t("Issuer")}
+        placeholder={t("All books of your own customers")}
         options={issuers.map(({ name = "" }) => ({ value: name, label: name }))}
         clearable
       />
-      <TextField name="until" type="date" label="First open day" max="9999-12-31" required />
-      <Alert color="yellow" role="status" title="This cannot be undone">
-        {lastDay !== NO_VALUE && `The reports up to and including ${lastDay} will never change again.`}
+      <TextField name="until" type="date" label={t("First open day")} max="9999-12-31" required />
+      <Alert color="yellow" role="status" title={t("This cannot be undone")}>
+        {lastDay !== NO_VALUE && t("The reports up to and including {lastDay} will never change again.", { lastDay })}
       </Alert>
     </FormDialog>
   );
@@ -46,19 +49,19 @@ export function ClosedPeriods(): ReactNode {
     <DataTable
       id="closed"
       list="/v1/closed-periods"
-      label="Closed periods"
+      label={t("Closed periods")}
       search={false}
       rowKey={({ issuer, reseller }) => `${reseller}/${issuer}`}
       columns={[
-        { header: "Issuer", cell: ({ issuer }) => issuer ?? "All issuers" },
-        { header: "Closed by", cell: ({ reseller }) => (reseller ? tenantName(reseller) : "The provider") },
-        { header: "Last closed day", sort: "until", cell: ({ until }) => dayBefore(until) },
-        { header: "First open day", cell: ({ until }) => formatDate(until, "UTC") },
+        { header: t("Issuer"), cell: ({ issuer }) => issuer ?? t("All issuers") },
+        { header: t("Closed by"), cell: ({ reseller }) => (reseller ? tenantName(reseller) : t("The provider")) },
+        { header: t("Last closed day"), sort: "until", cell: ({ until }) => dayBefore(until) },
+        { header: t("First open day"), cell: ({ until }) => formatDate(until, "UTC") },
       ]}
       empty={{
         icon: Lock,
-        title: "No period is closed",
-        description: "Until a period is closed, a late transfer or invoice changes its reports.",
+        title: t("No period is closed"),
+        description: t("Until a period is closed, a late transfer or invoice changes its reports."),
       }}
     />
   );

@@ -3,7 +3,8 @@ import { useMutation } from "@tanstack/react-query";
 import { TriangleAlert, Upload } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api } from "../../api";
-import { ErrorAlert, Loading, SimpleTable, plural, sentence, toast } from "../../kit";
+import { t } from "../../i18n";
+import { ErrorAlert, Loading, SimpleTable, sentence, toast } from "../../kit";
 import { TRANSFER_COLUMNS, type Transfer } from "./transfer";
 
 type Report = Schemas["BankImportView"];
@@ -36,17 +37,17 @@ function Preview({ report }: { report: Report }) {
   return (
     <>
       <Text size="sm" fw={600} role="status">
-        {summary || "The file has no transfers to import."}
+        {summary || t("The file has no transfers to import.")}
       </Text>
       {read.length > 0 && (
         <Text size="sm" c="dimmed">
-          Read as {read.join(", ")}
+          {t("Read as {read}", { read: read.join(", ") })}
         </Text>
       )}
       {transfers.length > 0 && (
         <SimpleTable<Transfer>
           rows={transfers.slice(0, ROWS_SHOWN)}
-          label="First new transfers of the file"
+          label={t("First new transfers of the file")}
           rowKey={(transfer) => transfer.id}
           columns={TRANSFER_COLUMNS}
         />
@@ -73,7 +74,12 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
   const store = useMutation({
     mutationFn: (statement: Statement) => send(statement, false),
     onSuccess: ({ booked, unassigned }) => {
-      toast.success(`${plural(booked, "transfer")} booked, ${unassigned} left to assign`);
+      toast.success(
+        t("{count, plural, one {# transfer} other {# transfers}} booked, {unassigned} left to assign", {
+          count: booked,
+          unassigned,
+        }),
+      );
       onClose();
     },
   });
@@ -85,12 +91,12 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
   const isCurrent = previewed?.map === map && previewed.currency === currency;
   const count = preview.data && isCurrent ? preview.data.booked + preview.data.unassigned : 0;
   return (
-    <Modal opened title="Import a bank statement" size="xl" onClose={onClose}>
+    <Modal opened title={t("Import a bank statement")} size="xl" onClose={onClose}>
       <Stack>
         <FileInput
-          label="File"
-          description="CAMT.053, CSV, XLSX or ZIP. Transfers of earlier imports are skipped, so files may overlap."
-          placeholder="Choose a file"
+          label={t("File")}
+          description={t("CAMT.053, CSV, XLSX or ZIP. Transfers of earlier imports are skipped, so files may overlap.")}
+          placeholder={t("Choose a file")}
           leftSection={<Upload size={15} />}
           accept=".xml,.csv,.txt,.xlsx,.zip"
           value={file}
@@ -99,27 +105,27 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
         {previewed && (
           <Group gap="xs" align="flex-end">
             <TextInput
-              label="Columns"
+              label={t("Columns")}
               placeholder="text=Memo,date_order=dmy"
               flex="1 1 200px"
               value={map}
               onChange={(event) => setMap(event.currentTarget.value)}
             />
             <TextInput
-              label="Currency"
+              label={t("Currency")}
               w={100}
               maxLength={3}
               value={currency}
               onChange={(event) => setCurrency(event.currentTarget.value.toUpperCase())}
             />
             <Button variant="default" onClick={() => check(file)}>
-              Read again
+              {t("Read again")}
             </Button>
           </Group>
         )}
         {map && (
           <Checkbox
-            label="Remember the columns for files with this header"
+            label={t("Remember the columns for files with this header")}
             checked={savesMap}
             onChange={(event) => setSavesMap(event.currentTarget.checked)}
           />
@@ -129,14 +135,14 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
         <ErrorAlert error={preview.error ?? store.error} />
         <Group justify="flex-end" gap="xs">
           <Button variant="default" onClick={onClose}>
-            Cancel
+            {t("Cancel")}
           </Button>
           <Button
             disabled={count === 0}
             loading={store.isPending}
             onClick={() => previewed && store.mutate({ ...previewed, savesMap: savesMap && map !== "" })}
           >
-            {count > 0 ? `Import ${plural(count, "transfer")}` : "Import"}
+            {count > 0 ? t("Import {count, plural, one {# transfer} other {# transfers}}", { count }) : t("Import")}
           </Button>
         </Group>
       </Stack>

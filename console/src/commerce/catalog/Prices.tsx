@@ -5,6 +5,7 @@ import { Tags } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, isNotFound, useAll, useGet, useMay, useTenant } from "../../api";
 import { amountErrors } from "../../customers/account";
+import { t } from "../../i18n";
 import { FormDialog, Loaded, MoneyField, Page, SimpleTable, formatMoney, useForm } from "../../kit";
 import { useName } from "../../kit/names";
 import { type Fee, type Item, planItem, productItem } from "./priceItems";
@@ -21,13 +22,18 @@ function PriceDialog({ item, currency, onClose }: { item: Item; currency: string
       if (Object.values(fees).some(Boolean)) await api.put(PATH, { path, body: { ...fees, kind: item.kind } });
       else if (item.fees.some(({ own }) => own)) await reset();
     },
-    success: "Prices saved",
+    success: t("Prices saved"),
     onSuccess: onClose,
   });
   return (
-    <FormDialog needs={`PUT ${PATH}`} form={form} title={`Prices of ${item.title}`} onClose={onClose}>
+    <FormDialog
+      needs={`PUT ${PATH}`}
+      form={form}
+      title={t("Prices of {title}", { title: item.title })}
+      onClose={onClose}
+    >
       <Text size="sm" c="dimmed">
-        An empty field means the list price. A new monthly fee applies from next month.
+        {t("An empty field means the list price. A new monthly fee applies from next month.")}
       </Text>
       {item.fees.map(({ field, label, list, cost }) => (
         <MoneyField
@@ -36,7 +42,10 @@ function PriceDialog({ item, currency, onClose }: { item: Item; currency: string
           label={label}
           currency={currency}
           placeholder={list}
-          description={`List price ${formatMoney(list, currency)}, wholesale price ${formatMoney(cost, currency)}`}
+          description={t("List price {list}, wholesale price {cost}", {
+            list: formatMoney(list, currency),
+            cost: formatMoney(cost, currency),
+          })}
         />
       ))}
     </FormDialog>
@@ -53,7 +62,7 @@ function FeeCell({ fee, currency }: { fee: Fee; currency: string }) {
       </Text>
       {margin !== 0 && (
         <Text size="xs" c={margin < 0 ? "var(--tone-bad)" : "dimmed"}>
-          {margin < 0 ? "Loss" : "Margin"} {formatMoney(Math.abs(margin), currency)}
+          {margin < 0 ? t("Loss") : t("Margin")} {formatMoney(Math.abs(margin), currency)}
         </Text>
       )}
     </div>
@@ -73,23 +82,27 @@ function PriceTable({ items, currency }: { items: Item[]; currency: string }) {
   return (
     <>
       <SimpleTable
-        label="Prices"
+        label={t("Prices")}
         rows={items}
         rowKey={(item) => `${item.kind}/${item.name}`}
         onRowClick={setOpen}
         columns={[
-          { header: "Item", cell: (item) => item.title },
-          { header: "Type", cell: (item) => item.type },
-          { header: "Prices", secondary: true, cell: ({ fees }) => (fees.some(({ own }) => own) ? "Own" : "List") },
-          column("Once", "setup"),
-          column("Monthly", "monthly"),
-          column("Per extension", "per_extension"),
-          column("Porting", "porting"),
+          { header: t("Item"), cell: (item) => item.title },
+          { header: t("Type"), cell: (item) => item.type },
+          {
+            header: t("Prices"),
+            secondary: true,
+            cell: ({ fees }) => (fees.some(({ own }) => own) ? t("Own") : t("List")),
+          },
+          column(t("Once"), "setup"),
+          column(t("Monthly"), "monthly"),
+          column(t("Per extension"), "per_extension"),
+          column(t("Porting"), "porting"),
         ]}
         empty={{
           icon: Tags,
-          title: "Nothing to sell yet",
-          description: `The provider has no plan or product in ${currency}.`,
+          title: t("Nothing to sell yet"),
+          description: t("The provider has no plan or product in {currency}.", { currency }),
         }}
       />
       {open && <PriceDialog item={open} currency={currency} onClose={() => setOpen(undefined)} />}
@@ -118,9 +131,11 @@ export default function Prices() {
   const tenant = useTenant();
   const who = useName("tenant", tenant);
   const reseller = useGet("/v1/tenants/{tenant}", { path: { tenant } });
-  const description = `The customers that ${who} resells to pay these prices. Select an item to change them.`;
+  const description = t("The customers that {who} resells to pay these prices. Select an item to change them.", {
+    who,
+  });
   return (
-    <Page title="Resale prices" description={description}>
+    <Page title={t("Resale prices")} description={description}>
       <Loaded query={reseller}>{({ currency }) => <PriceList tenant={tenant} currency={currency} />}</Loaded>
     </Page>
   );

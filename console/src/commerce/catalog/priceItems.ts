@@ -1,6 +1,7 @@
 // Plans and products as the rows of a reseller's price list.
 
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 import { PRODUCT_KINDS } from "./ProductFields";
 
 type OwnPrice = Schemas["ResalePrice"];
@@ -36,16 +37,18 @@ function withOwnPrices(item: Item, prices: OwnPrice[]): Item {
 
 export function planItem({ name = "", title, ...plan }: Schemas["Plan"], prices: OwnPrice[]): Item {
   const fees = [
-    fee("monthly", "Monthly fee", plan.monthly, plan.reseller_monthly ?? "0"),
-    fee("per_extension", "Price per further extension", plan.per_extension, plan.reseller_per_extension ?? "0"),
+    fee("monthly", t("Monthly fee"), plan.monthly, plan.reseller_monthly ?? "0"),
+    fee("per_extension", t("Price per further extension"), plan.per_extension, plan.reseller_per_extension ?? "0"),
   ];
-  return withOwnPrices({ kind: "plan", name, title: title || name, type: "Plan", fees }, prices);
+  return withOwnPrices({ kind: "plan", name, title: title || name, type: t("Plan"), fees }, prices);
 }
 
 export function productItem(product: Schemas["CatalogProductView"], prices: OwnPrice[]): Item {
   const { name, title, kind } = product;
-  const fees = [fee("setup", kind === "hardware" ? "Price" : "Set-up fee", product.setup, product.reseller_setup)];
-  if (kind !== "hardware") fees.push(fee("monthly", "Monthly fee", product.monthly, product.reseller_monthly));
-  if (kind === "number") fees.push(fee("porting", "Porting fee", product.porting));
+  const fees = [
+    fee("setup", kind === "hardware" ? t("Price") : t("Set-up fee"), product.setup, product.reseller_setup),
+  ];
+  if (kind !== "hardware") fees.push(fee("monthly", t("Monthly fee"), product.monthly, product.reseller_monthly));
+  if (kind === "number") fees.push(fee("porting", t("Porting fee"), product.porting));
   return withOwnPrices({ kind: "product", name, title, type: PRODUCT_KINDS[kind], fees }, prices);
 }

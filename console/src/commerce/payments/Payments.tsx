@@ -1,6 +1,7 @@
 import { Group, Text } from "@mantine/core";
 import { CreditCard } from "lucide-react";
 import { type Schemas, useMay } from "../../api";
+import { t } from "../../i18n";
 import { DataTable, Page, StatusBadge, TextLink, formatAmount, formatDateTime, tenantPath } from "../../kit";
 import { tenantName } from "../../kit/names";
 import { PAYMENT_STATES, StateBadge, stateOptions } from "../../shop/states";
@@ -9,18 +10,22 @@ import { toOptions } from "../fields";
 type Payment = Schemas["PaymentView"];
 
 const METHODS: Record<Payment["method"], string> = {
-  checkout: "Checkout",
-  saved_card: "Saved card",
-  card_setup: "Card set-up",
-  bank_transfer: "Bank transfer",
+  checkout: t("Checkout"),
+  saved_card: t("Saved card"),
+  card_setup: t("Card set-up"),
+  bank_transfer: t("Bank transfer"),
 };
 
 function stateOf({ state, refunded, disputed, currency, failure }: Payment) {
   return (
     <Group gap={4}>
       <StateBadge of={PAYMENT_STATES} state={state} />
-      {Number(refunded) > 0 && <StatusBadge>{formatAmount(refunded, currency)} refunded</StatusBadge>}
-      {Number(disputed) > 0 && <StatusBadge tone="bad">{formatAmount(disputed, currency)} disputed</StatusBadge>}
+      {Number(refunded) > 0 && (
+        <StatusBadge>{t("{refunded} refunded", { refunded: formatAmount(refunded, currency) })}</StatusBadge>
+      )}
+      {Number(disputed) > 0 && (
+        <StatusBadge tone="bad">{t("{disputed} disputed", { disputed: formatAmount(disputed, currency) })}</StatusBadge>
+      )}
       {failure && (
         <Text size="xs" c="dimmed">
           {failure}
@@ -31,36 +36,46 @@ function stateOf({ state, refunded, disputed, currency, failure }: Payment) {
 }
 
 function purposeOf({ method, invoice, automatic }: Payment): string {
-  if (method === "card_setup") return "Saving a card";
-  return (invoice ? `Invoice ${invoice}` : "Top-up") + (automatic ? ", automatic" : "");
+  if (method === "card_setup") return t("Saving a card");
+  return (invoice ? t("Invoice {invoice}", { invoice }) : t("Top-up")) + (automatic ? t(", automatic") : "");
 }
 
 export default function Payments() {
-  const setUp = useMay()("GET /v1/payment-gateways") && <TextLink href="/payment-settings">Set up a gateway</TextLink>;
+  const setUp = useMay()("GET /v1/payment-gateways") && (
+    <TextLink href="/payment-settings">{t("Set up a gateway")}</TextLink>
+  );
   return (
-    <Page title="Payments" description="Your customers' card payments and bank transfers. Open one to refund it.">
+    <Page
+      title={t("Payments")}
+      description={t("Your customers' card payments and bank transfers. Open one to refund it.")}
+    >
       <DataTable
         list="/v1/payments"
-        label="Payments"
-        search="Customer, invoice or reference"
+        label={t("Payments")}
+        search={t("Customer, invoice or reference")}
         filters={[
-          { field: "state", label: "Status", options: stateOptions(PAYMENT_STATES) },
-          { field: "method", label: "Method", options: toOptions(METHODS) },
+          { field: "state", label: t("Status"), options: stateOptions(PAYMENT_STATES) },
+          { field: "method", label: t("Method"), options: toOptions(METHODS) },
         ]}
         rowKey={(payment) => payment.id}
         rowHref={(payment) => `${tenantPath(payment.tenant, "billing")}?tab=payments`}
         columns={[
-          { header: "Customer", sort: "tenant", cell: (payment) => tenantName(payment.tenant) },
-          { header: "Time", sort: "created", cell: (payment) => formatDateTime(payment.created) },
-          { header: "For", secondary: true, cell: purposeOf },
-          { header: "Method", secondary: true, cell: (payment) => METHODS[payment.method] },
-          { header: "Status", sort: "state", cell: stateOf },
-          { header: "Amount", sort: "amount", align: "right", cell: (one) => formatAmount(one.amount, one.currency) },
+          { header: t("Customer"), sort: "tenant", cell: (payment) => tenantName(payment.tenant) },
+          { header: t("Time"), sort: "created", cell: (payment) => formatDateTime(payment.created) },
+          { header: t("For"), secondary: true, cell: purposeOf },
+          { header: t("Method"), secondary: true, cell: (payment) => METHODS[payment.method] },
+          { header: t("Status"), sort: "state", cell: stateOf },
+          {
+            header: t("Amount"),
+            sort: "amount",
+            align: "right",
+            cell: (one) => formatAmount(one.amount, one.currency),
+          },
         ]}
         empty={{
           icon: CreditCard,
-          title: "No payments yet",
-          description: "Card payments and the bank transfers that staff enter appear here.",
+          title: t("No payments yet"),
+          description: t("Card payments and the bank transfers that staff enter appear here."),
           action: setUp,
         }}
       />

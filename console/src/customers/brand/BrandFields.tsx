@@ -1,5 +1,6 @@
 import { ColorInput } from "@mantine/core";
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 import { type FormErrors, TextField, useField } from "../../kit";
 import { LogoField } from "./LogoField";
 import { isColor } from "./Preview";
@@ -16,17 +17,17 @@ export const tidied = (brand: Schemas["Brand"]) => ({ ...brand, color: brand.col
 
 export function brandErrors({ name, color, logo }: Schemas["Brand"], prefix = ""): FormErrors {
   return {
-    [`${prefix}name`]: !name?.trim() && Boolean(color ?? logo) && "A brand with a colour or a logo needs a name.",
-    [`${prefix}color`]: !!color && !isColor(toColor(color)) && "Enter six hexadecimal digits, such as #0b7285.",
+    [`${prefix}name`]: !name?.trim() && Boolean(color ?? logo) && t("A brand with a colour or a logo needs a name."),
+    [`${prefix}color`]: !!color && !isColor(toColor(color)) && t("Enter six hexadecimal digits, such as #0b7285."),
   };
 }
 
 function ColorField({ name }: { name: string }) {
-  const { value, error, onChange } = useField<string>(name, { label: "Colour" });
+  const { value, error, onChange } = useField<string>(name, { label: t("Colour") });
   return (
     <ColorInput
-      label="Colour"
-      description="A light colour is darkened until white text on it is readable."
+      label={t("Colour")}
+      description={t("A light colour is darkened until white text on it is readable.")}
       placeholder="#0b7285"
       swatches={SWATCHES}
       swatchesPerRow={SWATCHES.length}
@@ -44,7 +45,7 @@ function ColorField({ name }: { name: string }) {
 export function BrandFields({ prefix = "" }: { prefix?: string }) {
   return (
     <>
-      <TextField name={`${prefix}name`} label="Brand name" placeholder="Example Telecom" />
+      <TextField name={`${prefix}name`} label={t("Brand name")} placeholder={t("Example Telecom")} />
       <ColorField name={`${prefix}color`} />
       <LogoField name={`${prefix}logo`} />
     </>

@@ -1,6 +1,7 @@
 // A reseller's name, logo and colour, and its own host and mail sender.
 
 import { type Schemas, api, reloadAtLiveNode, useGet, useSession, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { Form, Loaded, Page, Section, TextField, useForm } from "../../kit";
 import { useName } from "../../kit/names";
 import { BrandFields, brandErrors, tidied } from "./BrandFields";
@@ -22,7 +23,7 @@ function BrandForm({ tenant, saved }: { tenant: string; saved: Schemas["Brand"] 
     draft: `brand/${tenant}`,
     validate: (brand) => brandErrors(brand),
     onSubmit: (brand) => api.put("/v1/tenants/{tenant}/brand", { path: { tenant }, body: toBody(brand, saved) }),
-    success: "Branding saved",
+    success: t("Branding saved"),
     // The console reads its own brand with the session.
     onSuccess: () => session.role === "reseller" && void reloadAtLiveNode(session),
   });
@@ -32,23 +33,30 @@ function BrandForm({ tenant, saved }: { tenant: string; saved: Schemas["Brand"] 
         <BrandFields />
         <LogoField name="icon" medium="tab" />
       </Section>
-      <Section title="Own addresses" description="Only an operator can enter one outside the reseller's SIP domains.">
+      <Section
+        title={t("Own addresses")}
+        description={t("Only an operator can enter one outside the reseller's SIP domains.")}
+      >
         <TextField
           name="url"
           type="url"
-          label="Console URL"
-          description="Its login page has the brand, and e-mails link to it. It needs DNS records and a certificate."
+          label={t("Console URL")}
+          description={t(
+            "Its login page has the brand, and e-mails link to it. It needs DNS records and a certificate.",
+          )}
           placeholder="https://my.example.com"
         />
         <TextField
           name="mail_from"
           type="email"
-          label="Mail sender"
-          description="The provider's mail relay must accept it, and the domain's SPF and DKIM must cover that relay."
+          label={t("Mail sender")}
+          description={t(
+            "The provider's mail relay must accept it, and the domain's SPF and DKIM must cover that relay.",
+          )}
           placeholder="service@example.com"
         />
       </Section>
-      <Section title="Preview">
+      <Section title={t("Preview")}>
         <Preview brand={tidied(form.values)} />
       </Section>
     </Form>
@@ -59,9 +67,11 @@ export default function BrandPage() {
   const tenant = useTenant();
   const who = useName("tenant", tenant);
   const brand = useGet("/v1/tenants/{tenant}/brand", { path: { tenant } });
-  const description = `The users of ${who} and of its customers see this brand in the console and in invitations.`;
+  const description = t("The users of {who} and of its customers see this brand in the console and in invitations.", {
+    who,
+  });
   return (
-    <Page title="Branding" description={description} width="narrow">
+    <Page title={t("Branding")} description={description} width="narrow">
       <Loaded query={brand}>{(saved) => <BrandForm tenant={tenant} saved={saved} />}</Loaded>
     </Page>
   );

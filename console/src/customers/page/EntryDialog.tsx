@@ -2,17 +2,26 @@
 
 import { Text } from "@mantine/core";
 import { type Schemas, api, useGet } from "../../api";
+import { t } from "../../i18n";
 import { DescriptionList, FormDialog, MoneyField, TextField, formatAmount, toast, useForm } from "../../kit";
 import { useName } from "../../kit/names";
 import { amountError } from "../account";
 
 export const ENTRY_KINDS = {
-  top_up: { verb: "Top up", help: "Records a payment that the customer has made.", example: "Bank transfer 4711" },
-  refund: { verb: "Refund", help: "Credits a charge back to the customer's balance.", example: "Poor audio quality" },
+  top_up: {
+    verb: t("Top up"),
+    help: t("Records a payment that the customer has made."),
+    example: t("Bank transfer 4711"),
+  },
+  refund: {
+    verb: t("Refund|verb"),
+    help: t("Credits a charge back to the customer's balance."),
+    example: t("Poor audio quality"),
+  },
   adjustment: {
-    verb: "Adjust",
-    help: "Corrects the balance. A negative amount reduces it.",
-    example: "Payment recorded twice",
+    verb: t("Adjust"),
+    help: t("Corrects the balance. A negative amount reduces it."),
+    example: t("Payment recorded twice"),
   },
 };
 
@@ -31,13 +40,13 @@ export function EntryDialog({ tenant, currency, entry, onClose }: Props) {
   const account = useGet("/v1/tenants/{tenant}/account", { path: { tenant } }).data;
   const errorOf = (amount: string) =>
     amountError(amount, { signed: entry.kind === "adjustment" }) ||
-    (Number(amount) === 0 && "The amount cannot be zero.");
+    (Number(amount) === 0 && t("The amount cannot be zero."));
   const form = useForm({
     initial: { amount: "", reason: "", ...entry },
     validate: ({ amount }) => ({ amount: errorOf(amount) }),
     onSubmit: (body) => api.post("/v1/tenants/{tenant}/ledger", { path: { tenant }, body }),
     onSuccess: ({ balance }) => {
-      toast.success(`The balance of ${who} is ${formatAmount(balance, currency)}`);
+      toast.success(t("The balance of {who} is {balance}", { who, balance: formatAmount(balance, currency) }));
       onClose();
     },
   });
@@ -46,20 +55,20 @@ export function EntryDialog({ tenant, currency, entry, onClose }: Props) {
   return (
     <FormDialog form={form} title={`${verb} ${who}`} submitLabel={verb} onClose={onClose}>
       <Text size="sm" c="dimmed">
-        {help} A ledger entry cannot be changed afterwards.
+        {t("{help} A ledger entry cannot be changed afterwards.", { help })}
       </Text>
-      <MoneyField name="amount" label="Amount" currency={currency} required data-autofocus />
+      <MoneyField name="amount" label={t("Amount")} currency={currency} required data-autofocus />
       <TextField
         name="reason"
-        label="Reason"
-        description="The customer sees it in the ledger."
+        label={t("Reason")}
+        description={t("The customer sees it in the ledger.")}
         placeholder={example}
         required
       />
       <DescriptionList
         items={[
-          { label: "Current balance", value: formatAmount(account?.balance, currency) },
-          { label: "New balance", value: formatAmount(after, currency) },
+          { label: t("Current balance"), value: formatAmount(account?.balance, currency) },
+          { label: t("New balance"), value: formatAmount(after, currency) },
         ]}
       />
     </FormDialog>

@@ -1,12 +1,13 @@
 import { Divider } from "@mantine/core";
 import { api, useCurrent } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, FormDialog, MoneyField, MultiSelectField, NumberField, PickerField, TextField } from "../../kit";
 import { SelectField, SwitchField, useForm } from "../../kit";
 import { CLASS_OPTIONS, type Plan, amountErrors, nameError, useOffers } from "../account";
 import { useOwnPrefix } from "../ownPrefix";
 import { FEATURES } from "../planFeatures";
 
-export const FREE_CLASSES = [...CLASS_OPTIONS, { value: "stream", label: "Audio streams" }];
+export const FREE_CLASSES = [...CLASS_OPTIONS, { value: "stream", label: t("Audio streams") }];
 
 export const NEW_PLAN: Plan = { free_classes: ["domestic"] };
 
@@ -23,7 +24,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
       const name = `${isNew ? prefix : ""}${values.name ?? ""}`;
       return (isNew ? api.create : api.put)("/v1/plans/{key}", { path: { key: name }, body: { ...values, name } });
     },
-    success: "Plan saved",
+    success: t("Plan saved"),
     onSuccess: onClose,
   });
   const { currency, base } = form.values;
@@ -36,54 +37,65 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
       form={form}
       history={{ kind: "plan", key: plan.name }}
       size="lg"
-      title={isNew ? "Add plan" : `Plan ${plan.title || plan.name}`}
+      title={isNew ? t("Add plan") : t("Plan {title}", { title: plan.title || plan.name })}
       onClose={onClose}
     >
       <FieldRow>
-        <TextField name="name" label="Name" placeholder="business" disabled={!isNew} required data-autofocus />
-        <PickerField name="currency" kind="currency" label="Currency" required />
-        <MoneyField name="monthly" label="Monthly fee" currency={currency} required />
-        <NumberField name="free_minutes" label="Free minutes per month" placeholder="None" />
-        <NumberField name="included_extensions" label="Included extensions" placeholder="None" />
-        <MoneyField name="per_extension" label="Price per further extension" currency={currency} />
+        <TextField
+          name="name"
+          label={t("Name")}
+          placeholder={t("business")}
+          disabled={!isNew}
+          required
+          data-autofocus
+        />
+        <PickerField name="currency" kind="currency" label={t("Currency")} required />
+        <MoneyField name="monthly" label={t("Monthly fee")} currency={currency} required />
+        <NumberField name="free_minutes" label={t("Free minutes per month")} placeholder={t("None")} />
+        <NumberField name="included_extensions" label={t("Included extensions")} placeholder={t("None")} />
+        <MoneyField name="per_extension" label={t("Price per further extension")} currency={currency} />
       </FieldRow>
-      <MultiSelectField name="free_classes" label="Free minutes apply to" options={FREE_CLASSES} />
+      <MultiSelectField name="free_classes" label={t("Free minutes apply to")} options={FREE_CLASSES} />
       {isResold && (
         <SelectField
           name="base"
-          label="Base plan"
-          description="The provider charges this plan's wholesale prices for each customer, and all calls."
-          placeholder="None"
+          label={t("Base plan")}
+          description={t("The provider charges this plan's wholesale prices for each customer, and all calls.")}
+          placeholder={t("None")}
           options={bases.map(({ name = "", title }) => ({ value: name, label: title || name }))}
           clearable
         />
       )}
       <MultiSelectField
         name="features"
-        label="Paid features"
+        label={t("Paid features")}
         description={
           isResold
-            ? "Only features of the base plan can be included."
-            : "Once any plan lists a feature, every customer without such a plan loses that feature."
+            ? t("Only features of the base plan can be included.")
+            : t("Once any plan lists a feature, every customer without such a plan loses that feature.")
         }
         options={isResold ? FEATURES.filter(({ value }) => included.includes(value)) : FEATURES}
       />
-      <Divider label="Shop" labelPosition="left" />
+      <Divider label={t("Shop")} labelPosition="left" />
       <SwitchField
         name="public"
-        label="Customers can choose this plan"
-        description="The plan appears in the shop and on sign-up pages."
+        label={t("Customers can choose this plan")}
+        description={t("The plan appears in the shop and on sign-up pages.")}
       />
       <FieldRow>
-        <TextField name="title" label="Title" placeholder={form.values.name} />
-        <TextField name="description" label="Description" placeholder="For teams of up to 20" />
+        <TextField name="title" label={t("Title")} placeholder={form.values.name} />
+        <TextField name="description" label={t("Description")} placeholder={t("For teams of up to 20")} />
       </FieldRow>
       {!prefix && (
         <>
-          <Divider label="Prices for resellers, per customer" labelPosition="left" />
+          <Divider label={t("Prices for resellers, per customer")} labelPosition="left" />
           <FieldRow>
-            <MoneyField name="reseller_monthly" label="Wholesale per month" currency={currency} />
-            <MoneyField name="reseller_per_extension" label="Wholesale per further extension" currency={currency} />
+            <MoneyField name="reseller_monthly" label={t("Wholesale per month")} currency={currency} />
+            <MoneyField
+              name="reseller_per_extension"
+              label={t("Wholesale per further extension")}
+              currency={currency}
+            />
           </FieldRow>
         </>
       )}

@@ -3,6 +3,7 @@ import { Package, Plus } from "lucide-react";
 import { useState } from "react";
 import { api, useGet } from "../../api";
 import { SetupSteps } from "../../commerce/SetupSteps";
+import { t } from "../../i18n";
 import { type Column, ConfirmButton, DataTable, Loaded, Page, Section, SimpleTable, StatusBadge } from "../../kit";
 import { formatMoney, formatNumber, humanize } from "../../kit";
 import { May } from "../../kit/rights";
@@ -15,54 +16,72 @@ const labels = (options: { value: string; label: string }[], values: string[] = 
   values.map((value) => options.find((one) => one.value === value)?.label ?? humanize(value)).join(", ");
 
 function extensionPrice({ per_extension: price, included_extensions: included, currency }: Plan) {
-  return Number(price) > 0 ? formatMoney(price, currency) + (included ? ` after ${included}` : "") : "";
+  return Number(price) > 0
+    ? formatMoney(price, currency) + (included ? ` ${t("after {included}", { included })}` : "")
+    : "";
 }
 
 const COLUMNS: Column<Plan>[] = [
-  { header: "Plan", sort: "name", cell: (plan) => plan.title || plan.name },
-  { header: "Monthly fee", sort: "monthly", align: "right", cell: (plan) => formatMoney(plan.monthly, plan.currency) },
-  { header: "Per extension", align: "right", secondary: true, cell: extensionPrice },
+  { header: t("Plan"), sort: "name", cell: (plan) => plan.title || plan.name },
   {
-    header: "Free minutes",
+    header: t("Monthly fee"),
+    sort: "monthly",
+    align: "right",
+    cell: (plan) => formatMoney(plan.monthly, plan.currency),
+  },
+  { header: t("Per extension"), align: "right", secondary: true, cell: extensionPrice },
+  {
+    header: t("Free minutes"),
     sort: "free_minutes",
     align: "right",
     cell: (plan) => formatNumber(plan.free_minutes || null),
   },
   {
-    header: "Included destinations",
+    header: t("Included destinations"),
     secondary: true,
     cell: (plan) => (plan.free_minutes ? labels(CLASS_OPTIONS, plan.free_classes) : ""),
   },
-  { header: "Paid features", secondary: true, cell: (plan) => labels(FEATURES, plan.features) },
-  { header: "Shop", secondary: true, cell: (plan) => plan.public && <StatusBadge tone="good">On sale</StatusBadge> },
+  { header: t("Paid features"), secondary: true, cell: (plan) => labels(FEATURES, plan.features) },
+  {
+    header: t("Shop"),
+    secondary: true,
+    cell: (plan) => plan.public && <StatusBadge tone="good">{t("On sale")}</StatusBadge>,
+  },
 ];
 
-const DESCRIPTION = "A plan has a monthly fee, and can include free minutes and paid features.";
+const DESCRIPTION = t("A plan has a monthly fee, and can include free minutes and paid features.");
 
 function DeletePlan({ name = "", title }: Plan) {
   return (
     <ConfirmButton
       needs="DELETE /v1/plans/{key}"
       size="xs"
-      title={`Delete the plan ${title || name}?`}
-      message="A plan can be deleted only while no customer has it."
-      success="Plan deleted"
+      title={t("Delete the plan {title}?", { title: title || name })}
+      message={t("A plan can be deleted only while no customer has it.")}
+      success={t("Plan deleted")}
       onConfirm={() => api.delete("/v1/plans/{key}", { path: { key: name } })}
     >
-      Delete
+      {t("Delete")}
     </ConfirmButton>
   );
 }
 
 /** The provider's plans, as a reseller sees them. */
 function OfferedPlans() {
-  const empty = { icon: Package, title: "No plans yet", description: "Your provider has no plan in your currency." };
+  const empty = {
+    icon: Package,
+    title: t("No plans yet"),
+    description: t("Your provider has no plan in your currency."),
+  };
   return (
-    <Section title="Your provider's plans" description="Assign them as they are, or use one as the base of your own.">
+    <Section
+      title={t("Your provider's plans")}
+      description={t("Assign them as they are, or use one as the base of your own.")}
+    >
       <Loaded query={useGet("/v1/offers")}>
         {({ plans }) => (
           <SimpleTable
-            label="Your provider's plans"
+            label={t("Your provider's plans")}
             rows={plans.filter((one) => !one.reseller)}
             rowKey={(one) => one.name}
             columns={COLUMNS}
@@ -80,21 +99,25 @@ export default function Plans() {
   const add = (
     <May to="PUT /v1/plans/{key}">
       <Button leftSection={<Plus size={16} />} onClick={() => setOpen(NEW_PLAN)}>
-        Add plan
+        {t("Add plan")}
       </Button>
     </May>
   );
   return (
-    <Page title="Plans" description={DESCRIPTION} actions={add}>
+    <Page title={t("Plans")} description={DESCRIPTION} actions={add}>
       {!isReseller && <SetupSteps />}
       <DataTable
         list="/v1/plans"
-        label="Plans"
+        label={t("Plans")}
         defaultSort="name"
         rowKey={(plan) => plan.name}
         onRowClick={setOpen}
         columns={[...COLUMNS, { header: "", cell: (plan) => <DeletePlan name={plan.name} title={plan.title} /> }]}
-        empty={{ icon: Package, title: "No plans yet", description: "Without a plan, a customer pays only for calls." }}
+        empty={{
+          icon: Package,
+          title: t("No plans yet"),
+          description: t("Without a plan, a customer pays only for calls."),
+        }}
       />
       {isReseller && <OfferedPlans />}
       {open && <PlanDialog plan={open} onClose={() => setOpen(undefined)} />}

@@ -3,7 +3,8 @@
 import { Button, Group } from "@mantine/core";
 import { type ReactNode, useState } from "react";
 import { api, useSession } from "../../api";
-import { ConfirmButton, DescriptionList, Section, formatAmount, formatDate, humanize, plural } from "../../kit";
+import { t } from "../../i18n";
+import { ConfirmButton, DescriptionList, Section, formatAmount, formatDate, humanize } from "../../kit";
 import { useName } from "../../kit/names";
 import { May } from "../../kit/rights";
 import { StandingBadge, type StandingView } from "./StandingBadge";
@@ -15,9 +16,9 @@ interface Props {
 }
 
 const STEPS = {
-  remind: "A reminder was sent",
-  restrict: "Restricted for non-payment",
-  suspend: "Suspended for non-payment",
+  remind: t("A reminder was sent"),
+  restrict: t("Restricted for non-payment"),
+  suspend: t("Suspended for non-payment"),
 };
 const SMALL = { size: "xs", variant: "default" } as const;
 
@@ -40,12 +41,12 @@ function HoldButtons({ tenant, view: { hold } }: Props) {
         <ConfirmButton
           size="xs"
           danger={false}
-          title={`Resume ${who}?`}
-          message="Calls and orders work again, unless an overdue invoice restricts them."
-          success="Customer resumed"
+          title={t("Resume {who}?", { who })}
+          message={t("Calls and orders work again, unless an overdue invoice restricts them.")}
+          success={t("Customer resumed")}
           onConfirm={() => api.post("/v1/tenants/{tenant}/standing/resume", { path: { tenant } })}
         >
-          Resume
+          {t("Resume|account")}
         </ConfirmButton>
       )}
       {actions.map((action) => (
@@ -69,11 +70,11 @@ function Freeze({ tenant, view: { freeze, frozen } }: Props) {
   const mayLift = useSession().role === "operator" || !freeze?.by_operator;
   if (!freeze) {
     return (
-      <Line text={frozen ? "Frozen by the termination" : "Allowed"}>
+      <Line text={frozen ? t("Frozen by the termination") : t("Allowed")}>
         {!frozen && (
           <May to="POST /v1/tenants/{tenant}/standing/freeze">
             <Button {...SMALL} onClick={() => setOpen(true)}>
-              Freeze
+              {t("Freeze")}
             </Button>
           </May>
         )}
@@ -82,18 +83,23 @@ function Freeze({ tenant, view: { freeze, frozen } }: Props) {
     );
   }
   return (
-    <Line text={`Frozen on ${formatDate(freeze.since)}${freeze.reason ? `: ${freeze.reason}` : ""}`}>
+    <Line
+      text={t("Frozen on {since}{value}", {
+        since: formatDate(freeze.since),
+        value: freeze.reason ? `: ${freeze.reason}` : "",
+      })}
+    >
       {mayLift && (
         <ConfirmButton
           needs="POST /v1/tenants/{tenant}/standing/unfreeze"
           size="xs"
           danger={false}
-          title={`Unfreeze ${who}?`}
-          message="The customer can change its settings again, unless it is terminated."
-          success="Customer unfrozen"
+          title={t("Unfreeze {who}?", { who })}
+          message={t("The customer can change its settings again, unless it is terminated.")}
+          success={t("Customer unfrozen")}
           onConfirm={() => api.post("/v1/tenants/{tenant}/standing/unfreeze", { path: { tenant } })}
         >
-          Unfreeze
+          {t("Unfreeze")}
         </ConfirmButton>
       )}
     </Line>
@@ -102,25 +108,25 @@ function Freeze({ tenant, view: { freeze, frozen } }: Props) {
 
 function Dunning({ tenant, view: { dunning, dunning_postponed_until: until } }: Props) {
   const [isOpen, setOpen] = useState(false);
-  const step = dunning ? STEPS[dunning] : "No step has been taken";
+  const step = dunning ? STEPS[dunning] : t("No step has been taken");
   return (
-    <Line text={until ? `Postponed until ${formatDate(until)}` : step}>
+    <Line text={until ? t("Postponed until {until}", { until: formatDate(until) }) : step}>
       {until ? (
         <ConfirmButton
           needs="POST /v1/tenants/{tenant}/standing/postpone-dunning"
           size="xs"
           danger={false}
-          title="End the postponement?"
-          message="The steps that are due for overdue invoices are taken at once."
-          success="Postponement ended"
+          title={t("End the postponement?")}
+          message={t("The steps that are due for overdue invoices are taken at once.")}
+          success={t("Postponement ended")}
           onConfirm={() => postponeDunning(tenant, null)}
         >
-          End postponement
+          {t("End postponement")}
         </ConfirmButton>
       ) : (
         <May to="POST /v1/tenants/{tenant}/standing/postpone-dunning">
           <Button {...SMALL} onClick={() => setOpen(true)}>
-            Postpone dunning
+            {t("Postpone dunning")}
           </Button>
         </May>
       )}
@@ -130,10 +136,13 @@ function Dunning({ tenant, view: { dunning, dunning_postponed_until: until } }: 
 }
 
 function probationText({ probation }: StandingView): string {
-  if (!probation) return "Ended without a payment: e-mail goes only to confirmed users";
+  if (!probation) return t("Ended without a payment: e-mail goes only to confirmed users");
   const { until, daily_spend: cap, currency, numbers } = probation;
-  const limits = `domestic calls for ${formatAmount(cap, currency)} a day, and ${plural(numbers, "phone number")}`;
-  return `Until ${until ? formatDate(until) : "you lift it"}: ${limits}`;
+  const limits = t(
+    "domestic calls for {cap} a day, and {count, plural, one {# phone number} other {# phone numbers}}",
+    { cap: formatAmount(cap, currency), count: numbers },
+  );
+  return t("Until {value}: {limits}", { value: until ? formatDate(until) : t("you lift it"), limits });
 }
 
 function Probation({ tenant, view }: Props) {
@@ -144,12 +153,12 @@ function Probation({ tenant, view }: Props) {
         needs="POST /v1/tenants/{tenant}/standing/lift-probation"
         size="xs"
         danger={false}
-        title={`Lift the probation of ${who}?`}
-        message="Only the limits in the account settings apply from then on. This cannot be undone."
-        success="Probation lifted"
+        title={t("Lift the probation of {who}?", { who })}
+        message={t("Only the limits in the account settings apply from then on. This cannot be undone.")}
+        success={t("Probation lifted")}
         onConfirm={() => api.post("/v1/tenants/{tenant}/standing/lift-probation", { path: { tenant } })}
       >
-        Lift probation
+        {t("Lift probation")}
       </ConfirmButton>
     </Line>
   );
@@ -159,11 +168,16 @@ export function StandingCard({ isInvoiced, ...props }: Props & { isInvoiced: boo
   const { standing, hold, dunning, probation, unvetted, signed_up: signedUp } = props.view;
   const isLocked = useSession().role !== "operator" && hold?.by_operator;
   const holdText =
-    hold && `${humanize(hold.standing)} on ${formatDate(hold.since)}${hold.reason ? `: ${hold.reason}` : ""}`;
+    hold &&
+    t("{standing} on {since}{value}", {
+      standing: humanize(hold.standing),
+      since: formatDate(hold.since),
+      value: hold.reason ? `: ${hold.reason}` : "",
+    });
   return (
     <Section
-      title="Standing"
-      description={isLocked && "Your provider has set this standing, so only your provider can change it."}
+      title={t("Standing")}
+      description={isLocked && t("Your provider has set this standing, so only your provider can change it.")}
       actions={
         !isLocked && (
           <May to="POST /v1/tenants/{tenant}/standing/resume">
@@ -174,12 +188,12 @@ export function StandingCard({ isInvoiced, ...props }: Props & { isInvoiced: boo
     >
       <DescriptionList
         items={[
-          { label: "Status", value: <StandingBadge standing={standing} /> },
-          !!hold && { label: "Set by staff", value: holdText },
-          { label: "Own changes", value: <Freeze key={String(!props.view.freeze)} {...props} /> },
-          (isInvoiced || !!dunning) && { label: "Dunning", value: <Dunning {...props} /> },
-          (!!probation || !!unvetted) && { label: "Probation", value: <Probation {...props} /> },
-          !!signedUp && { label: "Signed up", value: formatDate(signedUp) },
+          { label: t("Status"), value: <StandingBadge standing={standing} /> },
+          !!hold && { label: t("Set by staff"), value: holdText },
+          { label: t("Own changes"), value: <Freeze key={String(!props.view.freeze)} {...props} /> },
+          (isInvoiced || !!dunning) && { label: t("Dunning"), value: <Dunning {...props} /> },
+          (!!probation || !!unvetted) && { label: t("Probation"), value: <Probation {...props} /> },
+          !!signedUp && { label: t("Signed up"), value: formatDate(signedUp) },
         ]}
       />
     </Section>

@@ -2,20 +2,35 @@
 
 import { Text } from "@mantine/core";
 import { api } from "../../api";
+import { t } from "../../i18n";
 import { FormDialog, TextField, useForm } from "../../kit";
 import { useName } from "../../kit/names";
 import { EFFECTS, FROZEN } from "./StandingBadge";
 
 export const HOLDS = {
-  restrict: { verb: "Restrict", done: "restricted", effect: `${EFFECTS.restricted} A payment does not lift this.` },
-  suspend: { verb: "Suspend", done: "suspended", effect: `${EFFECTS.suspended} Monthly fees continue.` },
-  freeze: { verb: "Freeze", done: "frozen", effect: `${FROZEN} Calls go on, unless you also suspend the customer.` },
+  restrict: {
+    verb: t("Restrict"),
+    done: "restricted",
+    effect: t("{restricted} A payment does not lift this.", { restricted: EFFECTS.restricted }),
+  },
+  suspend: {
+    verb: t("Suspend"),
+    done: "suspended",
+    effect: t("{suspended} Monthly fees continue.", { suspended: EFFECTS.suspended }),
+  },
+  freeze: {
+    verb: t("Freeze"),
+    done: "frozen",
+    effect: t("{frozen} Calls go on, unless you also suspend the customer.", { frozen: FROZEN }),
+  },
   terminate: {
-    verb: "Terminate",
+    verb: t("Terminate"),
     done: "terminated",
     effect:
-      "The customer's phone numbers are released, its plans and add-ons end, and only emergency calls work. " +
-      `Resuming the account does not bring them back. Its invoices and call records stay. ${FROZEN}`,
+      `${t("The customer's phone numbers are released, its plans and add-ons end, and only emergency calls work.")} ` +
+      t("Resuming the account does not bring them back. Its invoices and call records stay. {frozen}", {
+        frozen: FROZEN,
+      }),
   },
 };
 
@@ -30,17 +45,27 @@ export function HoldDialog({ tenant, action, onClose }: Props & { action: keyof 
   const isFinal = action === "terminate";
   const form = useForm<{ reason?: string; confirmation?: string }>({
     initial: {},
-    validate: ({ confirmation }) => ({ confirmation: isFinal && confirmation?.trim() !== who && `Type ${who}.` }),
+    validate: ({ confirmation }) => ({
+      confirmation: isFinal && confirmation?.trim() !== who && t("Type {who}.", { who }),
+    }),
     onSubmit: ({ reason }) =>
       api.post(`/v1/tenants/{tenant}/standing/${action}`, { path: { tenant }, body: { reason } }),
-    success: `Customer ${done}`,
+    success: t(
+      "Customer {done, select, restricted {restricted} suspended {suspended} frozen {frozen} other {terminated}}",
+      { done },
+    ),
     onSuccess: onClose,
   });
   return (
     <FormDialog form={form} title={`${verb} ${who}?`} submitLabel={verb} danger={isFinal} onClose={onClose}>
       <Text size="sm">{effect}</Text>
-      <TextField name="reason" label="Reason" description="The customer's administrators can read it." data-autofocus />
-      {isFinal && <TextField name="confirmation" label="Type the customer's name to confirm" placeholder={who} />}
+      <TextField
+        name="reason"
+        label={t("Reason")}
+        description={t("The customer's administrators can read it.")}
+        data-autofocus
+      />
+      {isFinal && <TextField name="confirmation" label={t("Type the customer's name to confirm")} placeholder={who} />}
     </FormDialog>
   );
 }
@@ -53,15 +78,20 @@ export function PostponeDialog({ tenant, onClose }: Props) {
   const startOf = (day?: string) => new Date(`${day}T00:00`);
   const form = useForm<{ until?: string }>({
     initial: {},
-    validate: ({ until }) => ({ until: !(startOf(until) > new Date()) && "Choose a date in the future." }),
+    validate: ({ until }) => ({ until: !(startOf(until) > new Date()) && t("Choose a date in the future.") }),
     onSubmit: ({ until }) => postponeDunning(tenant, startOf(until).toISOString()),
-    success: "Dunning postponed",
+    success: t("Dunning postponed"),
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`Postpone the dunning of ${who}`} submitLabel="Postpone" onClose={onClose}>
-      <Text size="sm">A restriction for overdue invoices is lifted, and no step is taken before this date.</Text>
-      <TextField name="until" label="Postpone until" type="date" required data-autofocus />
+    <FormDialog
+      form={form}
+      title={t("Postpone the dunning of {who}", { who })}
+      submitLabel={t("Postpone")}
+      onClose={onClose}
+    >
+      <Text size="sm">{t("A restriction for overdue invoices is lifted, and no step is taken before this date.")}</Text>
+      <TextField name="until" label={t("Postpone until")} type="date" required data-autofocus />
     </FormDialog>
   );
 }

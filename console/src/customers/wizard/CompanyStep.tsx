@@ -1,6 +1,7 @@
 import { Select, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { useGet, useSession } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, type FormState, PickerField, Section, TextField, useField } from "../../kit";
 import { toKey } from "../../pbx/names";
 import { COUNTRIES } from "../countries";
@@ -11,7 +12,7 @@ const REGIONS = [
   ...COUNTRIES.map(({ region, name }) => ({ value: region, label: name })).sort((a, b) =>
     a.label.localeCompare(b.label),
   ),
-  { value: "other", label: "Another country" },
+  { value: "other", label: t("Another country") },
 ];
 
 /** A subdomain of the console's host, unless that is an IP address or has no domain. */
@@ -29,8 +30,8 @@ function useIsTaken(typed: string, isCreated: boolean): boolean {
 }
 
 function NameFields({ form }: { form: FormState<Answers> }) {
-  const shown = useField<string>("display_name", { label: "Customer name", required: true });
-  const { value, error, onChange } = useField<string>("name", { label: "Short name", required: true });
+  const shown = useField<string>("display_name", { label: t("Customer name"), required: true });
+  const { value, error, onChange } = useField<string>("name", { label: t("Short name"), required: true });
   const isCreated = form.values.created.length > 0;
   const isTaken = useIsTaken(value ?? "", isCreated);
   const rename = (typed: string) => {
@@ -47,8 +48,8 @@ function NameFields({ form }: { form: FormState<Answers> }) {
       <TextInput
         required
         autoComplete="off"
-        label="Customer name"
-        description="The console, e-mails and invoices show it."
+        label={t("Customer name")}
+        description={t("The console, e-mails and invoices show it.")}
         error={shown.error}
         value={shown.value ?? ""}
         onChange={(event) => type(event.currentTarget.value)}
@@ -56,10 +57,10 @@ function NameFields({ form }: { form: FormState<Answers> }) {
       <TextInput
         required
         autoComplete="off"
-        label="Short name"
-        description="For links and the API. It cannot be changed."
+        label={t("Short name")}
+        description={t("For links and the API. It cannot be changed.")}
         disabled={isCreated}
-        error={error ?? (isTaken && "A customer with this name exists already.")}
+        error={error ?? (isTaken && t("A customer with this name exists already."))}
         value={value ?? ""}
         onChange={(event) => rename(event.currentTarget.value)}
       />
@@ -68,7 +69,7 @@ function NameFields({ form }: { form: FormState<Answers> }) {
 }
 
 export function CompanyStep({ form }: { form: FormState<Answers> }) {
-  const { value, error, onChange } = useField<string>("region", { label: "Country", required: true });
+  const { value, error, onChange } = useField<string>("region", { label: t("Country"), required: true });
   const isCurrencyFixed = useSession().role === "reseller" || form.values.created.length > 0;
   const chooseCountry = (region: string | null) => {
     const country = COUNTRIES.find((one) => one.region === region);
@@ -78,22 +79,27 @@ export function CompanyStep({ form }: { form: FormState<Answers> }) {
     if (country && !isCurrencyFixed) form.set("currency", country.currency);
   };
   return (
-    <Section title="Company">
+    <Section title={t("Company")}>
       <NameFields form={form} />
-      <TextField name="domain" label="SIP domain" description="The customer's phones register with it." required />
+      <TextField
+        name="domain"
+        label={t("SIP domain")}
+        description={t("The customer's phones register with it.")}
+        required
+      />
       <Select
         required
         searchable
-        label="Country"
-        description="The country suggests the time zone, the currency and the dial rules."
+        label={t("Country")}
+        description={t("The country suggests the time zone, the currency and the dial rules.")}
         data={REGIONS}
         error={error}
         value={value ?? null}
         onChange={chooseCountry}
       />
       <FieldRow>
-        <PickerField name="timezone" kind="timeZone" label="Time zone" required />
-        <PickerField name="currency" kind="currency" label="Currency" disabled={isCurrencyFixed} required />
+        <PickerField name="timezone" kind="timeZone" label={t("Time zone")} required />
+        <PickerField name="currency" kind="currency" label={t("Currency")} disabled={isCurrencyFixed} required />
       </FieldRow>
     </Section>
   );

@@ -3,6 +3,7 @@
 import { Button, Code, Group, Text } from "@mantine/core";
 import { Download } from "lucide-react";
 import { api, errorText, saveFile, useSession } from "../../api";
+import { t } from "../../i18n";
 import { CopyButton, CopyField, DescriptionList, Section, SimpleTable, useAction } from "../../kit";
 import { type Provisioned, invite } from "./provision";
 
@@ -12,20 +13,30 @@ function Invitation({ tenant, admin = "", invitation: first }: Provisioned) {
   if (!invitation) {
     const retry = (
       <Button loading={again.isPending} onClick={() => again.run()}>
-        Send invitation
+        {t("Send invitation")}
       </Button>
     );
-    return <Section title="Invitation" description={`${admin} exists, but the invitation failed.`} actions={retry} />;
+    return (
+      <Section
+        title={t("Invitation")}
+        description={t("{admin} exists, but the invitation failed.", { admin })}
+        actions={retry}
+      />
+    );
   }
   const why = errorText(invitation.mail_error ?? "");
   return (
-    <Section title="Invitation">
+    <Section title={t("Invitation")}>
       <Text size="sm">
         {invitation.mailed
-          ? `The invitation was sent to ${admin}.`
-          : `No e-mail was sent. ${why} Pass this link on to ${admin}.`}
+          ? t("The invitation was sent to {admin}.", { admin })
+          : t("No e-mail was sent. {why} Pass this link on to {admin}.", { why, admin })}
       </Text>
-      <CopyField label="Invitation link" description="It works once, within a week." value={invitation.link} />
+      <CopyField
+        label={t("Invitation link")}
+        description={t("It works once, within a week.")}
+        value={invitation.link}
+      />
     </Section>
   );
 }
@@ -34,10 +45,11 @@ function SoftphoneLink({ tenant, extension }: { tenant: string; extension: strin
   const link = useAction(() =>
     api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body: { extension, once: true } }),
   );
-  if (link.data?.url) return <CopyField label={`Softphone link for ${extension}`} value={link.data.url} />;
+  if (link.data?.url)
+    return <CopyField label={t("Softphone link for {extension}", { extension })} value={link.data.url} />;
   return (
     <Button size="xs" variant="default" loading={link.isPending} onClick={() => link.run()}>
-      Get softphone link
+      {t("Get softphone link")}
     </Button>
   );
 }
@@ -52,33 +64,33 @@ function Credentials(result: Provisioned) {
   const hosts = new Set(useSession().sip_proxies);
   return (
     <Section
-      title="SIP credentials"
-      description="The passwords are shown only now. A softphone link opens the extension in a browser, once."
+      title={t("SIP credentials")}
+      description={t("The passwords are shown only now. A softphone link opens the extension in a browser, once.")}
       actions={
         <Button variant="default" leftSection={<Download size={15} />} onClick={() => saveCredentials(result)}>
-          Download CSV
+          {t("Download CSV")}
         </Button>
       }
     >
       <DescriptionList
         items={[
-          { label: "SIP domain", value: domain },
-          { label: "Outbound proxy", value: [...hosts].join(" or ") },
+          { label: t("SIP domain"), value: domain },
+          { label: t("Outbound proxy"), value: [...hosts].join(" or ") },
         ]}
       />
       <SimpleTable
-        label="SIP credentials"
+        label={t("SIP credentials")}
         rows={phones}
         rowKey={(phone) => phone.number}
         columns={[
-          { header: "Extension", cell: (phone) => phone.number },
-          { header: "Name", cell: (phone) => phone.name },
+          { header: t("Extension"), cell: (phone) => phone.number },
+          { header: t("Name"), cell: (phone) => phone.name },
           {
-            header: "SIP password",
+            header: t("SIP password"),
             cell: ({ number, password }) => (
               <Group gap="xs" wrap="nowrap">
                 <Code>{password}</Code>
-                <CopyButton value={password} label={`Copy the password of ${number}`} />
+                <CopyButton value={password} label={t("Copy the password of {number}", { number })} />
               </Group>
             ),
           },

@@ -2,12 +2,13 @@ import { Button } from "@mantine/core";
 import { useState } from "react";
 import { Link } from "wouter";
 import { useGet, useSession } from "../../api";
+import { t } from "../../i18n";
 import { Loaded, Page, tenantPath } from "../../kit";
 import { Created } from "./Created";
 import { Wizard } from "./Wizard";
 import type { Provisioned } from "./provision";
 
-const BREADCRUMBS = [{ label: "Customers", href: "/customers" }];
+const BREADCRUMBS = [{ label: t("Customers"), href: "/customers" }];
 
 export default function NewCustomer() {
   const { role, tenant } = useSession();
@@ -17,17 +18,22 @@ export default function NewCustomer() {
   if (result) {
     const open = (
       <Button component={Link} href={tenantPath(result.tenant)}>
-        Open customer
+        {t("Open customer")}
       </Button>
     );
     return (
-      <Page title={`${result.displayName} is ready`} breadcrumbs={BREADCRUMBS} width="narrow" actions={open}>
+      <Page
+        title={t("{displayName} is ready", { displayName: result.displayName })}
+        breadcrumbs={BREADCRUMBS}
+        width="narrow"
+        actions={open}
+      >
         <Created result={result} />
       </Page>
     );
   }
   return (
-    <Page title="Add customer" breadcrumbs={BREADCRUMBS} width="narrow">
+    <Page title={t("Add customer")} breadcrumbs={BREADCRUMBS} width="narrow">
       {isReseller ? (
         <Loaded query={seller}>{(own) => <Wizard seller={own} onDone={setResult} />}</Loaded>
       ) : (

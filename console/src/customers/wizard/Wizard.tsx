@@ -1,6 +1,8 @@
 import { Alert, Button, Group, Progress, Stepper, Text } from "@mantine/core";
 import { useState } from "react";
 import { flushSync } from "react-dom";
+import { rich, t } from "../../i18n";
+import { apiWord } from "../../i18n/apiWords";
 import { Form, type FormState, TextLink, tenantPath, useForm } from "../../kit";
 import type { Customer } from "../account";
 import { CompanyStep } from "./CompanyStep";
@@ -11,7 +13,7 @@ import { type Provisioned, provision } from "./provision";
 import { AccessStep, BillingStep, DialRulesStep, ExtensionsStep } from "./steps";
 import { type Answers, STEP, errorsOfStep } from "./values";
 
-const LABELS = ["Company", "Billing", "Dial rules", "Extensions", "Access", "Review"];
+const LABELS = [t("Company"), t("Billing"), t("Dial rules"), t("Extensions"), t("Access"), t("Review")];
 
 const initialAnswers = (account: Customer["account"], seller?: Customer): Answers => ({
   currency: seller?.currency,
@@ -39,9 +41,9 @@ function Steps({ step, onChange }: { step: number; onChange: (step: number) => v
         ))}
       </Stepper>
       <Text hiddenFrom="sm" size="sm" c="dimmed">
-        Step {step + 1} of {LABELS.length}
+        {t("Step {step} of {count}", { step: step + 1, count: LABELS.length })}
       </Text>
-      <Progress hiddenFrom="sm" size="sm" aria-label="Progress" value={(100 * (step + 1)) / LABELS.length} />
+      <Progress hiddenFrom="sm" size="sm" aria-label={t("Progress")} value={(100 * (step + 1)) / LABELS.length} />
     </>
   );
 }
@@ -50,9 +52,15 @@ function PartlyCreated({ form }: { form: FormState<Answers> }) {
   const { name = "", display_name, created } = form.values;
   if (created.length === 0 || form.isSubmitting) return null;
   return (
-    <Alert color="yellow" title="The setup is not finished">
-      These parts of <TextLink href={tenantPath(name)}>{display_name || name}</TextLink> exist: {created.join(", ")}.
-      Correct any error and finish the setup. Nothing is created or credited twice.
+    <Alert color="yellow" title={t("The setup is not finished")}>
+      {rich(
+        "These parts of {value} exist: {created}. Correct any error and finish the setup. Nothing is created or" +
+          " credited twice.",
+        {
+          value: <TextLink href={tenantPath(name)}>{display_name || name}</TextLink>,
+          created: created.map((part) => part.replace(/^\w+/, apiWord)).join(", "),
+        },
+      )}
     </Alert>
   );
 }
@@ -84,7 +92,7 @@ export function Wizard({ seller, onDone }: { seller?: Customer; onDone: (result:
     form.reset();
     setStep(STEP.company);
   };
-  const finish = form.values.created.length > 0 && !form.isSubmitting ? "Finish setup" : "Create customer";
+  const finish = form.values.created.length > 0 && !form.isSubmitting ? t("Finish setup") : t("Create customer");
   return (
     <Form form={{ ...form, reset: startOver, submit: isLast ? form.submit : next }} submitLabel={false}>
       <Steps step={step} onChange={setStep} />
@@ -98,11 +106,11 @@ export function Wizard({ seller, onDone }: { seller?: Customer; onDone: (result:
       <Group justify="flex-end" gap="xs">
         {step > STEP.company && (
           <Button variant="default" disabled={form.isSubmitting} onClick={() => setStep(step - 1)}>
-            Back
+            {t("Back")}
           </Button>
         )}
         <Button type="submit" loading={form.isSubmitting || isChecking}>
-          {isLast ? finish : "Continue"}
+          {isLast ? finish : t("Continue")}
         </Button>
       </Group>
     </Form>

@@ -1,6 +1,7 @@
 // Finds answers that another tenant uses already. The server still refuses those that the user may not see.
 
 import { type Schemas, api } from "../../api";
+import { t } from "../../i18n";
 import { type FormErrors, toE164 } from "../../kit";
 import { type Answers, STEP } from "./values";
 
@@ -15,8 +16,9 @@ async function companyConflicts({ name, domain: typed, created }: Answers): Prom
   const [byName, byDomain] = await Promise.all([search("tenant", name), search("tenant", domain)]);
   const owner = byDomain.find(({ key, detail }) => detail === domain && key !== name);
   return {
-    name: created.length === 0 && byName.some(({ key }) => key === name) && "A customer with this name exists already.",
-    domain: owner && `The customer ${owner.label} uses this SIP domain already.`,
+    name:
+      created.length === 0 && byName.some(({ key }) => key === name) && t("A customer with this name exists already."),
+    domain: owner && t("The customer {label} uses this SIP domain already.", { label: owner.label }),
   };
 }
 
@@ -26,7 +28,7 @@ async function didConflicts({ name, did, dial_rules: rules }: Answers, seller?: 
   const owner = found.find(({ key, tenant }) => key === number && tenant !== name && tenant !== seller);
   if (!owner?.tenant) return {};
   const customer = (await search("tenant", owner.tenant)).find(({ key }) => key === owner.tenant);
-  return { did: `The customer ${customer?.label ?? owner.tenant} has this number already.` };
+  return { did: t("The customer {label} has this number already.", { label: customer?.label ?? owner.tenant }) };
 }
 
 /** `seller` is the customer's reseller, whose own DIDs can move to the customer. */

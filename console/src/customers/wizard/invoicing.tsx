@@ -2,6 +2,7 @@
 
 import { Alert } from "@mantine/core";
 import { TriangleAlert } from "lucide-react";
+import { t } from "../../i18n";
 import { type Customer, useOffers } from "../account";
 import { useIssuers } from "../fields/InvoiceFields";
 
@@ -17,7 +18,7 @@ export function NoIssuerWarning({ customer: { account, currency } }: { customer:
   if (!isPaid || account?.invoices) return null;
   return (
     <Alert color="yellow" role="status" icon={<TriangleAlert size={18} />}>
-      Without an invoice issuer, this customer pays the monthly fee but gets no invoices.
+      {t("Without an invoice issuer, this customer pays the monthly fee but gets no invoices.")}
     </Alert>
   );
 }

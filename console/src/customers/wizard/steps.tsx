@@ -3,6 +3,7 @@
 import { ActionIcon, Button, Group, Switch } from "@mantine/core";
 import { Plus, Trash2 } from "lucide-react";
 import { useAll, useSession } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, type FormState, MoneyField, PickerField, Section, SelectField, TextField } from "../../kit";
 import { formatPhone } from "../../kit";
 import { DialRuleFields } from "../fields/DialRuleFields";
@@ -24,11 +25,14 @@ export function BillingStep({ form }: StepProps) {
     form.set("reseller", undefined);
   };
   return (
-    <Section title="Plan and credit" description="Outbound calls are prepaid. Internal and emergency calls are free.">
+    <Section
+      title={t("Plan and credit")}
+      description={t("Outbound calls are prepaid. Internal and emergency calls are free.")}
+    >
       {isOperator && (
         <Switch
-          label="Charge for calls"
-          description="A customer that is not charged has no balance, no spend limits and no fraud detection."
+          label={t("Charge for calls")}
+          description={t("A customer that is not charged has no balance, no spend limits and no fraud detection.")}
           disabled={created.length > 0}
           checked={Boolean(account)}
           onChange={(event) => setCharged(event.currentTarget.checked)}
@@ -40,15 +44,17 @@ export function BillingStep({ form }: StepProps) {
           <FieldRow>
             <MoneyField
               name="account.balance"
-              label="Opening credit"
+              label={t("Opening credit")}
               currency={currency}
               disabled={created.length > 0}
             />
-            <MoneyField name="account.credit_limit" label="Credit limit (overdraft)" currency={currency} />
+            <MoneyField name="account.credit_limit" label={t("Credit limit (overdraft)")} currency={currency} />
           </FieldRow>
           <InvoiceFields />
           <NoIssuerWarning customer={form.values} />
-          {isOperator && <PickerField name="reseller" kind="tenant" label="Reseller" placeholder="Direct customer" />}
+          {isOperator && (
+            <PickerField name="reseller" kind="tenant" label={t("Reseller")} placeholder={t("Direct customer")} />
+          )}
         </>
       )}
     </Section>
@@ -56,7 +62,10 @@ export function BillingStep({ form }: StepProps) {
 }
 
 export const DialRulesStep = () => (
-  <Section title="Dial rules" description="The rules let users dial numbers as they do on any phone in their country.">
+  <Section
+    title={t("Dial rules")}
+    description={t("The rules let users dial numbers as they do on any phone in their country.")}
+  >
     <DialRuleFields />
   </Section>
 );
@@ -68,7 +77,10 @@ export function ExtensionsStep({ form }: StepProps) {
     form.set("extensions", [...extensions, { number: String((highest || 200) + 1) }]);
   };
   return (
-    <Section title="Extensions" description="Each extension gets a random SIP password, which the last page shows.">
+    <Section
+      title={t("Extensions")}
+      description={t("Each extension gets a random SIP password, which the last page shows.")}
+    >
       {extensions.map(({ number }, index) => {
         // A repeated number must stay editable.
         const isFirst = extensions.findIndex((one) => one.number === number) === index;
@@ -77,18 +89,18 @@ export function ExtensionsStep({ form }: StepProps) {
           <Group
             key={index}
             role="group"
-            aria-label={`Extension ${index + 1}`}
+            aria-label={t("Extension {index}", { index: index + 1 })}
             align="flex-start"
             wrap="nowrap"
             gap="xs"
           >
-            <TextField name={`extensions.${index}.number`} label="Number" w={130} disabled={exists} required />
-            <TextField name={`extensions.${index}.name`} label="Name" flex={1} />
+            <TextField name={`extensions.${index}.number`} label={t("Number")} w={130} disabled={exists} required />
+            <TextField name={`extensions.${index}.name`} label={t("Name")} flex={1} />
             <ActionIcon
               mt={25}
               size="input-sm"
               variant="default"
-              aria-label={`Remove extension ${number ?? ""}`}
+              aria-label={t("Remove extension {number}", { number: number ?? "" })}
               disabled={exists}
               onClick={() => form.set("extensions", extensions.toSpliced(index, 1))}
             >
@@ -98,7 +110,7 @@ export function ExtensionsStep({ form }: StepProps) {
         );
       })}
       <Button variant="default" mr="auto" leftSection={<Plus size={15} />} onClick={add}>
-        Add extension
+        {t("Add extension")}
       </Button>
     </Section>
   );
@@ -114,8 +126,8 @@ function OwnDidField({ tenant, chosen, disabled }: { tenant: string; chosen?: st
     <SelectField
       clearable
       name="did"
-      label="Phone number (DID)"
-      placeholder={dids.length > 0 ? "One of your own numbers" : "Ask your provider for numbers"}
+      label={t("Phone number (DID)")}
+      placeholder={dids.length > 0 ? t("One of your own numbers") : t("Ask your provider for numbers")}
       disabled={disabled}
       options={dids.map((value) => ({ value, label: formatPhone(value) }))}
     />
@@ -132,34 +144,37 @@ export function AccessStep({ form }: StepProps) {
   const hasNumber = created.includes("number");
   return (
     <>
-      <Section title="Phone number" description="Optional. The number is also the caller ID of outbound calls.">
+      <Section
+        title={t("Phone number")}
+        description={t("Optional. The number is also the caller ID of outbound calls.")}
+      >
         <FieldRow>
           {role === "reseller" ? (
             <OwnDidField tenant={tenant ?? ""} chosen={did} disabled={hasNumber} />
           ) : (
             <TextField
               name="did"
-              label="Phone number (DID)"
+              label={t("Phone number (DID)")}
               type="tel"
               placeholder="+442079460000"
               disabled={hasNumber}
             />
           )}
-          <SelectField name="didTarget" label="Rings extension" options={options} />
+          <SelectField name="didTarget" label={t("Rings extension")} options={options} />
         </FieldRow>
       </Section>
       <Section
-        title="Administrator"
-        description="Optional. The administrator is invited by e-mail to choose a password."
+        title={t("Administrator")}
+        description={t("Optional. The administrator is invited by e-mail to choose a password.")}
       >
         <FieldRow>
-          <TextField name="admin.name" label="Full name" />
-          <TextField name="admin.email" label="E-mail address" type="email" />
+          <TextField name="admin.name" label={t("Full name")} />
+          <TextField name="admin.email" label={t("E-mail address")} type="email" />
         </FieldRow>
         <SelectField
           name="admin.extension"
-          label="Own extension"
-          placeholder="No softphone"
+          label={t("Own extension")}
+          placeholder={t("No softphone")}
           options={options}
           clearable
         />

@@ -4,6 +4,7 @@ import { Checkbox, Group, SegmentedControl, Stack, Text } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import type { ReactNode } from "react";
 import { type Schemas, api, useGet, usePreview } from "../../api";
+import { t } from "../../i18n";
 import { DescriptionList, ErrorAlert, FormDialog, type FormErrors, MoneyField, TextField } from "../../kit";
 import { formatAmount, useField, useForm } from "../../kit";
 import { useName } from "../../kit/names";
@@ -24,8 +25,8 @@ interface Values {
 const INVOICE = "/v1/tenants/{tenant}/invoices/{number}";
 const TYPING_MS = 250;
 const MODES = [
-  { value: "amount", label: "An amount" },
-  { value: "lines", label: "Single lines" },
+  { value: "amount", label: t("An amount") },
+  { value: "lines", label: t("Single lines") },
 ];
 
 const keyOf = (line: number) => `line${line}`;
@@ -42,7 +43,7 @@ function errorsOf({ amount, lines }: Credit, currency: string, rest?: Preview): 
     `rows.${keyOf(line)}.amount`,
     amountError(part ?? undefined, currency, { max: rest?.left[line - 1] }),
   ]);
-  return { ...Object.fromEntries(parts), rows: lines.length === 0 && "Choose at least one line." };
+  return { ...Object.fromEntries(parts), rows: lines.length === 0 && t("Choose at least one line.") };
 }
 
 interface LineProps {
@@ -60,14 +61,18 @@ function Line({ name, line: { description, amount }, left, currency }: LineProps
       <Checkbox
         flex="1 1 220px"
         label={description}
-        description={Number(left) === Number(amount) ? whole : `${formatAmount(left, currency)} left of ${whole}`}
+        description={
+          Number(left) === Number(amount)
+            ? whole
+            : t("{left} left of {whole}", { left: formatAmount(left, currency), whole })
+        }
         disabled={!isPositive(left)}
         checked={isChosen}
         onChange={(event) => onChange(event.currentTarget.checked)}
       />
       {isChosen && (
         <div style={{ width: 180 }}>
-          <MoneyField name={`${name}.amount`} label="Only a part" placeholder="All" currency={currency} />
+          <MoneyField name={`${name}.amount`} label={t("Only a part")} placeholder={t("All")} currency={currency} />
         </div>
       )}
     </Group>
@@ -81,7 +86,7 @@ function Lines({ invoice: { tenant, number, currency }, rest }: { invoice: Invoi
   return (
     <Stack gap="xs">
       <ErrorAlert error={error} />
-      {data && !lines && <Text size="sm">This invoice has no single lines. Credit an amount.</Text>}
+      {data && !lines && <Text size="sm">{t("This invoice has no single lines. Credit an amount.")}</Text>}
       {lines?.map((line, index) => (
         <Line key={index} name={`rows.${keyOf(index + 1)}`} left={rest.left[index] ?? "0"} {...{ line, currency }} />
       ))}
@@ -99,12 +104,12 @@ function Totals({ invoice: { tenant, number }, credit }: { invoice: Invoice; cre
     value: formatAmount(-Number(tax), data.currency),
   }));
   return (
-    <div role="group" aria-label="Preview">
+    <div role="group" aria-label={t("Preview")}>
       <DescriptionList
         items={[
           ...taxes,
-          { label: "Total, with tax", value: <b>{formatAmount(data.total, data.currency)}</b> },
-          { label: "Left before this note", value: formatAmount(data.creditable, data.currency) },
+          { label: t("Total, with tax"), value: <b>{formatAmount(data.total, data.currency)}</b> },
+          { label: t("Left before this note"), value: formatAmount(data.creditable, data.currency) },
         ]}
       />
     </div>
@@ -120,25 +125,44 @@ export function CreditNoteDialog({ invoice, onClose }: { invoice: Invoice; onClo
     validate: (values) => errorsOf(creditOf(values, rest), currency, rest),
     onSubmit: (values) =>
       api.post(`${INVOICE}/credit-notes`, { path, body: { ...creditOf(values, rest), reason: values.reason } }),
-    success: "Credit note issued",
+    success: t("Credit note issued"),
     onSuccess: onClose,
   });
   const { by, amount } = form.values;
   const credit = creditOf(form.values, rest);
   const isComplete = (by === "lines" || amount) && !Object.values(errorsOf(credit, currency, rest)).some(Boolean);
-  const limit = rest ? `, up to ${formatAmount(rest.creditable, currency)}` : "";
-  const title = `Credit invoice ${number}`;
+  const limit = rest ? t(", up to {creditable}", { creditable: formatAmount(rest.creditable, currency) }) : "";
+  const title = t("Credit invoice {number}", { number });
   return (
-    <FormDialog {...{ form, title, onClose }} submitLabel="Issue credit note" size="lg">
-      <Text size="sm">The total is added to the balance of {who}. An issued credit note cannot be changed.</Text>
+    <FormDialog {...{ form, title, onClose }} submitLabel={t("Issue credit note")} size="lg">
+      <Text size="sm">
+        {t("The total is added to the balance of {who}. An issued credit note cannot be changed.", { who })}
+      </Text>
       <ErrorAlert error={error} />
-      <SegmentedControl aria-label="Credit" data={MODES} value={by} onChange={(next) => form.set("by", next)} />
+      <SegmentedControl
+        aria-label={t("Credit|verb")}
+        data={MODES}
+        value={by}
+        onChange={(next) => form.set("by", next)}
+      />
       {by === "amount" && (
-        <MoneyField name="amount" label="Amount" currency={currency} description={`Including tax${limit}.`} required />
+        <MoneyField
+          name="amount"
+          label={t("Amount")}
+          currency={currency}
+          description={t("Including tax{limit}.", { limit })}
+          required
+        />
       )}
       {by === "lines" && rest && <Lines invoice={invoice} rest={rest} />}
       {rest && isComplete && <Totals key={by} invoice={invoice} credit={credit} />}
-      <TextField name="reason" label="Reason" description="It is printed on the credit note." required data-autofocus />
+      <TextField
+        name="reason"
+        label={t("Reason")}
+        description={t("It is printed on the credit note.")}
+        required
+        data-autofocus
+      />
     </FormDialog>
   );
 }

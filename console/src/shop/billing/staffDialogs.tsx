@@ -2,6 +2,7 @@
 
 import { Text } from "@mantine/core";
 import { type Schemas, api } from "../../api";
+import { t } from "../../i18n";
 import { FormDialog, MoneyField, TextField, formatAmount, useForm } from "../../kit";
 import { useName } from "../../kit/names";
 import { amountError } from "../money";
@@ -20,25 +21,30 @@ export function TransferDialog({ tenant, currency, invoice, onClose }: TransferP
     initial: { amount: invoice?.open, invoice: invoice?.number },
     validate: ({ amount }) => ({ amount: amountError(amount ?? undefined, currency) }),
     onSubmit: (body) => api.post("/v1/tenants/{tenant}/bank-transfers", { path: { tenant }, body }),
-    success: "Bank transfer booked",
+    success: t("Bank transfer booked"),
     onSuccess: onClose,
   });
-  const first = invoice ? `invoice ${invoice.number}` : "the oldest unpaid invoices";
+  const first = invoice ? t("invoice {number}", { number: invoice.number }) : t("the oldest unpaid invoices");
   return (
     <FormDialog
       form={form}
-      title={`Enter a bank transfer from ${who}`}
-      submitLabel="Book transfer"
+      title={t("Enter a bank transfer from {who}", { who })}
+      submitLabel={t("Book transfer")}
       onClose={onClose}
     >
-      <Text size="sm">The transfer settles {first} first. Any surplus is added to the balance.</Text>
-      <MoneyField name="amount" label="Amount received" currency={currency} required data-autofocus />
+      <Text size="sm">{t("The transfer settles {first} first. Any surplus is added to the balance.", { first })}</Text>
+      <MoneyField name="amount" label={t("Amount received")} currency={currency} required data-autofocus />
       <TextField
         name="reference"
-        label="Bank reference"
-        description="The reference on the bank statement. It prevents booking a transfer twice."
+        label={t("Bank reference")}
+        description={t("The reference on the bank statement. It prevents booking a transfer twice.")}
       />
-      <TextField name="value_date" type="date" label="Value date" description="The day on which the money arrived." />
+      <TextField
+        name="value_date"
+        type="date"
+        label={t("Value date")}
+        description={t("The day on which the money arrived.")}
+      />
     </FormDialog>
   );
 }
@@ -50,28 +56,35 @@ export function RefundDialog({ payment, onClose }: { payment: Payment; onClose: 
     initial: { amount: refundable, reason: "" },
     validate: ({ amount }) => ({ amount: amountError(amount, currency, { max: refundable }) }),
     onSubmit: (body) => api.post("/v1/tenants/{tenant}/payments/{id}/refunds", { path: { tenant, id }, body }),
-    success: method === "bank_transfer" ? "Refund booked" : "Refund started",
+    success: method === "bank_transfer" ? t("Refund booked") : t("Refund started"),
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`Refund a payment of ${who}`} submitLabel="Refund" onClose={onClose}>
+    <FormDialog
+      form={form}
+      title={t("Refund a payment of {who}", { who })}
+      submitLabel={t("Refund|verb")}
+      onClose={onClose}
+    >
       <Text size="sm">
-        The amount is taken from the balance
-        {method === "bank_transfer" ? ". Transfer it back at your bank." : ", and goes back to the card."} This cannot
-        be undone.
+        {t("The amount is taken from the balance{value} This cannot be undone.", {
+          value: method === "bank_transfer" ? t(". Transfer it back at your bank.") : t(", and goes back to the card."),
+        })}
       </Text>
       <Text size="sm">
-        If the balance no longer covers an invoice, it becomes unpaid again, and dunning can follow. To reduce what the
-        customer owes, issue a credit note first.
+        {t(
+          "If the balance no longer covers an invoice, it becomes unpaid again, and dunning can follow. To " +
+            "reduce what the customer owes, issue a credit note first.",
+        )}
       </Text>
       <MoneyField
         name="amount"
-        label="Amount"
+        label={t("Amount")}
         currency={currency}
-        description={`Up to ${formatAmount(refundable, currency)}.`}
+        description={t("Up to {refundable}.", { refundable: formatAmount(refundable, currency) })}
         required
       />
-      <TextField name="reason" label="Reason" description="The customer sees it." required data-autofocus />
+      <TextField name="reason" label={t("Reason")} description={t("The customer sees it.")} required data-autofocus />
     </FormDialog>
   );
 }

@@ -2,6 +2,7 @@ import { Button } from "@mantine/core";
 import { Eye } from "lucide-react";
 import { api, reloadAtLiveNode, useAllows, useSession } from "../../api";
 import { startViewing } from "../../api/viewAs";
+import { t } from "../../i18n";
 import { useAction } from "../../kit";
 
 const VIEW = "/v1/tenants/{tenant}/users/{key}/view";
@@ -17,7 +18,7 @@ export function ViewAsButton({ tenant, email }: { tenant: string; email: string 
   if (!useAllows(`GET ${VIEW}`)) return null;
   return (
     <Button variant="default" leftSection={<Eye size={16} />} loading={viewing.isPending} onClick={() => viewing.run()}>
-      View as this user
+      {t("View as this user")}
     </Button>
   );
 }

@@ -1,6 +1,7 @@
 import { Alert, Box, Button, Group } from "@mantine/core";
 import { reloadAtLiveNode, useSession } from "../../api";
 import { stopViewing } from "../../api/viewAs";
+import { rich, t } from "../../i18n";
 import { tenantPath } from "../../kit/hooks";
 
 /** Stays in sight while staff view the console as a customer's user. */
@@ -21,11 +22,12 @@ export default function ViewBanner() {
       <Alert color="yellow" role="status" py="xs">
         <Group justify="space-between" gap="xs">
           <span>
-            <b>You are viewing as {session.name || session.email}.</b> The view is read-only and audited, and has no
-            messages or audio.
+            {rich("{value} The view is read-only and audited, and has no messages or audio.", {
+              value: <b>{t("You are viewing as {name}.", { name: session.name || session.email })}</b>,
+            })}
           </span>
           <Button size="xs" variant="default" onClick={stop}>
-            Stop viewing
+            {t("Stop viewing")}
           </Button>
         </Group>
       </Alert>

@@ -11,15 +11,24 @@ import { FieldRow, NumberField, PickerField, TextField, useField } from "../../k
 import { AddressFields, addressLine } from "../../kit/form/AddressFields";
 import { ResourceTable } from "../ResourceTable";
 
+const TEXTS = {
+  add: t("Add invoice issuer"),
+  saved: t("Invoice issuer saved"),
+  deleted: t("Invoice issuer deleted"),
+  empty: t("No invoice issuers yet"),
+  edit: (name?: string) => t("Edit invoice issuer {name}", { name }),
+  confirmDelete: (name?: string) => t("Delete invoice issuer {name}?", { name }),
+};
+
 const PATH = "/v1/issuers/{key}";
 
 function AddressLines() {
-  const props = { label: "Company name and address" };
+  const props = { label: t("Company name and address") };
   const { value = [], error, onChange } = useField<string[]>("address", props);
   return (
     <Textarea
       {...props}
-      description="Invoices show these lines until you fill in the fields below, which e-invoices need."
+      description={t("Invoices show these lines until you fill in the fields below, which e-invoices need.")}
       autosize
       minRows={3}
       error={error}
@@ -33,12 +42,12 @@ function Fields({ issuer, isNew }: { issuer: Schemas["Issuer"]; isNew: boolean }
   const [hasLines] = useState(Boolean(issuer.address?.length) && !issuer.postal_address);
   return (
     <>
-      {isNew && <TextField name="name" label="Name" required placeholder="head-office" data-autofocus />}
+      {isNew && <TextField name="name" label={t("Name")} required placeholder={t("head-office")} data-autofocus />}
       {hasLines && <AddressLines />}
       <AddressFields name="postal_address" required={!issuer.address?.length} />
       <FieldRow>
         <TextField name="vat_id" label="VAT ID" />
-        <TextField name="registration_number" label="Company registration number" />
+        <TextField name="registration_number" label={t("Company registration number")} />
         <TextField name="iban" label="IBAN" />
         <TextField name="bic" label="BIC" />
       </FieldRow>
@@ -59,15 +68,19 @@ function Fields({ issuer, isNew }: { issuer: Schemas["Issuer"]; isNew: boolean }
         <PickerField
           name="timezone"
           kind="timeZone"
-          label="Time zone"
-          description="Invoices, credit notes and payments are dated in it."
-          placeholder="That of each customer"
+          label={t("Time zone")}
+          description={t("Invoices, credit notes and payments are dated in it.")}
+          placeholder={t("That of each customer")}
         />
       </FieldRow>
-      <TextField name="email" label="E-mail address for questions" type="email" />
-      <TextField name="telephone" label="Telephone for questions" description="Peppol requires it within Germany." />
+      <TextField name="email" label={t("E-mail address for questions")} type="email" />
+      <TextField
+        name="telephone"
+        label={t("Telephone for questions")}
+        description={t("Peppol requires it within Germany.")}
+      />
       <PeppolIdField name="peppol_id" />
-      <TextField name="foot" label="Footer" description="Further text at the bottom of each invoice." />
+      <TextField name="foot" label={t("Footer")} description={t("Further text at the bottom of each invoice.")} />
       <LogoField medium="print" />
     </>
   );
@@ -78,15 +91,15 @@ export function Issuers() {
   return (
     <ResourceTable<Schemas["Issuer"]>
       list="/v1/issuers"
-      label="Invoice issuers"
-      noun="invoice issuer"
-      description="An issuer is your company as it appears on invoices. Each customer's account names its issuer."
+      label={t("Invoice issuers")}
+      texts={TEXTS}
+      description={t("An issuer is your company as it appears on invoices. Each customer's account names its issuer.")}
       icon={Building2}
       keyOf={(issuer) => issuer.name}
       columns={[
-        { header: "Name", sort: "name", cell: (issuer) => issuer.name },
+        { header: t("Name"), sort: "name", cell: (issuer) => issuer.name },
         {
-          header: "Address",
+          header: t("Address"),
           cell: (one) => (one.postal_address ? addressLine(one.postal_address) : one.address?.join(", ")),
         },
         { header: "VAT ID", secondary: true, cell: (issuer) => issuer.vat_id },
@@ -104,8 +117,8 @@ export function Issuers() {
         return (isNew ? api.create : api.put)(PATH, { path: { key: name }, body });
       }}
       remove={(key) => api.delete(PATH, { path: { key } })}
-      absence="Add your company's address before you invoice a customer."
-      removal="An issuer that a customer's account names cannot be deleted."
+      absence={t("Add your company's address before you invoice a customer.")}
+      removal={t("An issuer that a customer's account names cannot be deleted.")}
       validate={(issuer) => ({ vat_id: vatIdError(issuer.vat_id) })}
       fields={(issuer, isNew) => <Fields issuer={issuer} isNew={isNew} />}
     />
