@@ -1,4 +1,5 @@
 import { language, t } from "../i18n";
+import { isStaffReading } from "../i18n/language";
 import { refusalText } from "../i18n/refusals";
 import type { Schemas } from "./types";
 
@@ -29,11 +30,25 @@ export class ApiError extends Error {
 /** The resource is not as the page has loaded it. */
 export class EditConflict extends Error {}
 
+let messages: typeof import("../i18n/server/messages") | undefined;
+
+/** The API's own terms, for which customers get other words in English too. */
+const JARGON = /`|\b(tenant|DIDs?|PSTN)\b/;
+const needsWording = (detail: string) => language !== "en" || (JARGON.test(detail) && !isStaffReading());
+
+/** The `detail` of a refusal in the console's words, if it needs them and has some. */
+export const wordingOf = (detail: string) => (needsWording(detail) ? messages?.refusalWording(detail) : undefined);
+
+/** One of the `errors` of a refusal. */
+export const detailText = (detail: string) => messages?.noteText(detail) ?? sentenceOf(detail);
+
 export async function toApiError(response: Response): Promise<ApiError | EditConflict> {
   const problem: Partial<Schemas["Problem"]> & { code?: string } = await response.json().catch(() => ({}));
   const detail = problem.detail ?? t("The server responded with status {status}", { status: response.status });
   if (problem.code === "precondition_failed" && problem.field === "If-Match")
     return new EditConflict(t("Somebody else has changed or deleted this in the meantime, so nothing was saved"));
+  if (response.status !== 401 && response.status < 500 && needsWording(detail))
+    messages ??= await import("../i18n/server/messages").catch(() => undefined);
   const { field, errors, code, reason } = problem;
   return new ApiError(response.status, detail, field ?? undefined, errors, code, reason ?? undefined);
 }
@@ -50,9 +65,12 @@ function sentenceOf(error: unknown, subject?: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1) + (/[.?!]$/.test(text) ? "" : ".");
 }
 
-/** An error as a sentence, in the console's language as far as its code allows. */
+/** An error as a sentence, in the console's language as far as there is a wording. */
 export function errorText(error: unknown, subject?: string): string {
   if (!(error instanceof ApiError) || !error.code) return sentenceOf(error, subject);
   if (error.message.startsWith("is not E.164")) return t("Enter the whole number, with + and its country code.");
+  const wording = wordingOf(error.message);
+  const title = !subject && messages?.fieldTitle(error.field?.split(" ").at(-1));
+  if (wording) return title ? `${title}: ${wording}` : wording;
   return language === "en" ? sentenceOf(error, subject) : refusalText(error.code, error.reason, sentenceOf(error));
 }

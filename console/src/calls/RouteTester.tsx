@@ -3,20 +3,29 @@
 import { Button, Group, Stack, Text, Timeline } from "@mantine/core";
 import { Route } from "lucide-react";
 import { type Schemas, refresh, useGet, useTenant } from "../api";
-import { t, verbatim } from "../i18n";
+import { t } from "../i18n";
 import { apiWord } from "../i18n/apiWords";
 import { EmptyState, FieldRow, Form, Loaded, Page, PickerField, Section, StatusBadge, TextField } from "../kit";
 import { SelectField, type Tone, humanize, setUrlParams, useForm, useUrlState } from "../kit";
 import { formatPhone, toE164 } from "../kit";
 import { PhoneField } from "../kit/form/PhoneField";
-import { useNames, withNames } from "../kit/names";
+import { useNames } from "../kit/names";
 import { useExtensionLabel } from "../pbx/useExtensionLabel";
 import { causeOf } from "./causes";
-import { ANONYMOUS, type Member, findingText, reasonText } from "./findings";
+import { ANONYMOUS, type Member, reasonText } from "./findings";
+import { routeText } from "./routeText";
 import { sipStatus } from "./sipCodes";
 
 const STEPS: Record<string, string> = {
   account_code: t("Account code"),
+  account: t("Account"),
+  caller: t("Caller"),
+  caller_id: t("Caller ID"),
+  carrier: t("Carrier"),
+  credit: t("Credit"),
+  node: t("Node"),
+  price: t("Price"),
+  staged: t("Staged"),
   feature: t("Feature codes"),
   fallback: t("Fallback trunk"),
   rule: t("Outbound rules"),
@@ -35,13 +44,6 @@ const STEPS: Record<string, string> = {
 };
 
 const TARGETS: Record<string, string> = { flow: t("call flow") };
-
-/** The API's text names settings as an apply file does. */
-const inWords = (text: string) =>
-  text
-    .replace(verbatim("the `allow` setting of"), t("the list of allowed destinations of"))
-    .replaceAll("`", "")
-    .replace(/\b[a-z]+(_[a-z]+)+\b/g, (name) => name.replaceAll("_", " "));
 
 const RESULTS: Record<string, [label: string, tone: Tone]> = {
   rings: [t("Rings"), "good"],
@@ -74,9 +76,14 @@ type Explained = Pick<Schemas["ExplainedView"], "steps" | "decision" | "members"
 export function RouteResult({ steps, decision: { outcome, target, cause, sip }, members = [] }: Explained) {
   const [names, extensionLabel] = [useNames(), useExtensionLabel()];
   const name = (number: string) => (number.startsWith("+") ? formatPhone(number) : extensionLabel(number));
+  const naming = Object.assign((number: string) => name(number), { of: names });
   const refusal = outcome === "refused" ? causeOf(cause ?? outcome) : undefined;
   // The list of members below says the same.
-  const shown = steps.filter(({ found }) => !/^\S+ is skipped: |^the agent \S+ is available$/.test(found));
+  const isListed = (found: string) =>
+    members.some(
+      ({ number }) => found.startsWith(`${number} is skipped: `) || found.startsWith(`the agent ${number} `),
+    );
+  const shown = steps.filter(({ found }) => !isListed(found));
   const title = refusal
     ? t("The call would be refused")
     : outcome === "call"
@@ -97,9 +104,7 @@ export function RouteResult({ steps, decision: { outcome, target, cause, sip }, 
         {shown.map(({ step, found }, index) => (
           <Timeline.Item key={index} title={STEPS[step] ?? humanize(step)} fz="sm">
             <Text size="sm" c="dimmed">
-              {step === "location"
-                ? found.replace(/^[\w.-]+/, (key) => names("location", key))
-                : (findingText(found, name) ?? formatPhone(withNames(inWords(found), names)))}
+              {routeText({ step, found }, naming)}
             </Text>
           </Timeline.Item>
         ))}

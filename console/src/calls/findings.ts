@@ -18,6 +18,7 @@ const REASONS: Record<string, string> = {
   dnd: t("do not disturb"),
   leads_elsewhere: t("its calls go to a mailbox or a call flow"),
   logged_out: t("logged out"),
+  outside_hours: t("outside its hours"),
   paused: t("paused"),
   refused: t("the call is refused"),
   unreachable: t("no registered phone"),
@@ -52,6 +53,8 @@ export const FINDINGS: Wording[] = [
   skip(/^(\S+) is skipped: it is paused$/, "paused"),
   skip(/^(\S+) is skipped: it is logged out$/, "logged_out"),
   skip(/^(\S+) is skipped: it is busy$/, "busy"),
+  skip(/^(\S+) is skipped: it is outside its hours$/, "outside_hours"),
+  skip(/^(\S+) is skipped: a call to it is refused$/, "refused"),
   [/^a call to (\S+) is refused: (\S+)$/, ([to = "", cause = ""], name) => skipped(name(to), causeOf(cause).label)],
   [/^the agent (\S+) is available$/, ([agent = ""], name) => available(name(agent))],
   [
@@ -68,9 +71,3 @@ export const FINDINGS: Wording[] = [
   [/^(\S+) has no call to pull$/, ([by = ""], name) => t("{by} has no call to pull.", { by: name(by) })],
   [/^(\S+) takes over a call$/, ([by = ""], name) => t("{by} takes over a call.", { by: name(by) })],
 ];
-
-/** `undefined` for a finding that has no wording here. */
-export function findingText(found: string, name: Naming): string | undefined {
-  const [pattern, word] = FINDINGS.find(([one]) => one.test(found)) ?? [];
-  return word?.(pattern?.exec(found)?.slice(1) ?? [], name);
-}

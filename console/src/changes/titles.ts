@@ -6,6 +6,8 @@ export const COMMON_TITLES: Record<string, string> = {
   display_name: t("Name"),
   caller_name_prefix: t("Caller name prefix"),
   alert_info: t("Distinctive ring"),
+  callback: t("Callback number"),
+  reception: t("Number for key 0"),
   email: t("E-mail address"),
   location: t("Location"),
   language: t("Language"),

@@ -2,33 +2,17 @@
 
 import { Alert, List, Stack } from "@mantine/core";
 import { Siren, TriangleAlert } from "lucide-react";
-import { errorText, useTenant } from "../api";
+import { useTenant } from "../api";
 import { useManages } from "../customers/account";
 import { t } from "../i18n";
+import { ServerWarning } from "../i18n/ServerText";
 import { TextLink, tenantPath } from "../kit";
-import { useNames } from "../kit/names";
 import type { Emergency } from "./queries";
-
-/** The API words its warnings for an apply file. */
-const REWORDINGS: [RegExp, string][] = [
-  [/^tenant \S+ has no location .*/, t("There is no location, so emergency calls may carry no address")],
-  [
-    /^tenant \S+ extension (\S+) has no location .*/,
-    t("Extension $1 has no location, and there is no default location"),
-  ],
-  [/^tenant \S+ main_number /, `${t("The main number")} `],
-  [/^tenant \S+ default_location /, `${t("The default location")} `],
-  [/^location [^/]+\/(.+?) callback /, `${t("The callback number of location $1")} `],
-  [/^tenant \S+: /, ""],
-];
 
 export function Warning({ warning }: { warning: string }) {
   const tenant = useTenant();
-  const [manages, names] = [useManages(tenant), useNames()];
-  if (!/^tenant \S+ has no emergency numbers/.test(warning)) {
-    const named = warning.replace(/(?<=^location [^/]+\/)\S+/, (key) => names("location", key));
-    return errorText(REWORDINGS.reduce((text, [pattern, words]) => text.replace(pattern, words), named));
-  }
+  const manages = useManages(tenant);
+  if (!/^tenant \S+ has no emergency numbers/.test(warning)) return <ServerWarning text={warning} />;
   return (
     <>
       {t("Emergency calls do not work, because there are no dial rules.")}{" "}

@@ -1,4 +1,4 @@
-// The API's refusals by their `reason` or `code`. The server's own sentences are in English, and have no parameters.
+// The API's refusals by their `reason` or `code`. They apply if `server/` has no wording for the sentence.
 
 import { t } from ".";
 
@@ -16,6 +16,13 @@ const COMPLETE: Record<string, string> = {
   unauthorized: t("The login is wrong or has expired."),
   account_frozen: t("Changes are not possible while this account is frozen."),
   too_many_requests: t("Too many attempts. Try again later."),
+  not_found: t("This item does not exist, or was deleted."),
+  no_quorum: t("The result is unknown. Check it before you try again."),
+  timeout: t("The result is unknown. Check it before you try again."),
+  internal: t("The request failed."),
+  node_unreachable: t("This is not available at present."),
+  node_behind: t("This is not available at present."),
+  upgrade_pending: t("This is not available at present."),
   unavailable: t("This is not available at present."),
 };
 
@@ -31,7 +38,6 @@ const PARTIAL: Record<string, string> = {
   in_use: t("This is still in use."),
   active_calls: t("This is still in use."),
   unknown_reference: t("This item does not exist, or was deleted."),
-  not_found: t("This item does not exist, or was deleted."),
   insufficient_credit: t("Your credit is not enough."),
   payment_required: t("Your credit is not enough."),
   not_allowed: t("This is not allowed."),

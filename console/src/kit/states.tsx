@@ -3,7 +3,7 @@
 import { Alert, Button, Skeleton, Stack, Text, ThemeIcon } from "@mantine/core";
 import { CircleAlert, Inbox, type LucideIcon, SearchX } from "lucide-react";
 import type { ReactNode } from "react";
-import { ApiError, errorText, isNotFound } from "../api/error";
+import { ApiError, detailText, errorText, isNotFound } from "../api/error";
 import { t } from "../i18n";
 import { retryUnreported, useReportedError, useUnreportedError } from "./failures";
 
@@ -67,7 +67,7 @@ function ErrorBox({ error, title, retry }: ErrorProps) {
     <Alert color="red" icon={<CircleAlert size={18} />} title={title} data-error>
       {details.length === 0 && errorText(error)}
       {details.slice(0, LISTED_ERRORS).map((detail, index) => (
-        <div key={index}>{errorText(detail)}</div>
+        <div key={index}>{detailText(detail)}</div>
       ))}
       {details.length > LISTED_ERRORS && (
         <div>{t("There are {count} more errors.", { count: details.length - LISTED_ERRORS })}</div>

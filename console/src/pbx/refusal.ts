@@ -3,10 +3,11 @@
 import { ApiError } from "../api";
 import { tenantOfPath } from "../api/session";
 import { t } from "../i18n";
+import { apiWord } from "../i18n/apiWords";
 import { formatMac } from "../kit";
 import { type Names, fetchNames, withNames } from "../kit/names";
 
-const NOUNS: Record<string, string> = { room: t("conference"), flow: t("call flow") };
+const NOUNS: Record<string, string> = { room: t("conference"), flow: t("call flow"), "ring group": t("ring group") };
 
 /** What a DID or location is for emergency calls, by the field that a refusal names. */
 function emergencyUse(field: string, names: Names): string | undefined {
@@ -26,7 +27,10 @@ export async function explainInUse(error: unknown): Promise<never> {
   const users = /^is referred to by ([^;]+)/.exec(error.message)?.[1];
   if (!users) throw error;
   const list = withNames(users, names)
-    .replace(/(?<=^|, )(room|flow)(?= )/g, (noun) => NOUNS[noun] ?? noun)
+    .replace(
+      /(?<=^|, )(room|flow|ring group|queue|extension|number|user)(?= )/g,
+      (noun) => NOUNS[noun] ?? apiWord(noun),
+    )
     .replace(/\bdevice (\w{12})\b/g, (_, mac: string) => t("desk phone {mac}", { mac: formatMac(mac) }));
   throw new Error(t("This item is still used by {list}. Remove it there first.", { list }));
 }

@@ -16,6 +16,7 @@ import { Pages } from "./Pages";
 import { SearchButton } from "./SearchButton";
 import { Sidebar } from "./Sidebar";
 import { UserMenu } from "./UserMenu";
+import { showWarnings } from "./warnings";
 
 const SIDEBAR_WIDTH = 232;
 const TenantSwitcher = lazy(() => import("./TenantSwitcher").then((module) => ({ default: module.TenantSwitcher })));
@@ -98,9 +99,7 @@ export function Shell({ onExpired }: { onExpired: () => void }) {
     const stop = new AbortController();
     const on = (name: string, listener: (event: Event) => void) => connection.addEventListener(name, listener, stop);
     on("expired", () => expire());
-    on("warning", (event) =>
-      toast.warning(t("Warning: {detail}", { detail: (event as CustomEvent<string>).detail.replaceAll("`", "") })),
-    );
+    on("warning", (event) => void showWarnings((event as CustomEvent<string>).detail));
     on("failover", () =>
       toast.info(
         t("A node does not respond. The console now uses {host}.", { host: new URL(activeNode()).host }),

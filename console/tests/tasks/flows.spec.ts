@@ -78,7 +78,7 @@ test("builds an IVR with hours, greeting, ring group and voicemail", async ({ pa
   await choose(page, "When phones ring", "Nobody answers");
   await button(page, "Run simulation").click();
   await expect(page.getByRole("log", { name: "Simulated call" })).toContainText(
-    /Open.*hears our-menu.*presses 1.*101, 102 ring.*leaves a voicemail for 101/,
+    /Open.*hears “our.menu”.*presses 1.*Rings 101, 102.*leave a message for 101/i,
   );
   await expect(card(page, "sales")).toHaveAccessibleName(/on the simulated path/);
 

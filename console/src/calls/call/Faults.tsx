@@ -1,10 +1,14 @@
 // The media faults of a call's legs, each with its evidence and what to check.
 
 import { Group, Stack, Text } from "@mantine/core";
-import { t } from "../../i18n";
+import { language, t } from "../../i18n";
+import { MEDIA_FAULTS } from "../../i18n/server/mediaFaults";
+import { reword } from "../../i18n/server/reword";
 import { Section, StatusBadge } from "../../kit";
 import { type Cdr, partyText } from "../display";
 import { faultLabel, faultTone } from "../faults";
+
+const inWords = (text: string) => (language !== "en" && reword(MEDIA_FAULTS, text)) || text;
 
 const partyOf = (cdr: Cdr, leg: string) =>
   leg === "caller"
@@ -26,10 +30,10 @@ export function Faults({ attempts }: { attempts: Cdr[] }) {
               </Text>
             </Group>
             <Text fw={500} style={{ overflowWrap: "anywhere" }}>
-              {fault.description}
+              {inWords(fault.description)}
             </Text>
             <Text size="sm" c="dimmed">
-              {fault.advice}
+              {inWords(fault.advice)}
             </Text>
           </Stack>
         ))}

@@ -19,6 +19,9 @@ const RULES: Record<string, string> = {
   dnd: t("do not disturb"),
   blocked: t("caller blocked"),
   logged_out: t("logged out"),
+  paused: t("paused"),
+  refused: t("the call is refused"),
+  wrap_up: t("in wrap-up"),
   loop: t("forwarding loop"),
 };
 
@@ -74,7 +77,7 @@ export function describe(
     direct_dial: [t("Menu {name}: dialled {to}", { name, to })],
     step: [t("Step {name}: {result}", { name, result: lower(result) })],
     forward: [t("{who} forwarded the call to {to}{rule}", { who, to, rule })],
-    skipped: [t("{who} was not rung{rule}", { who, rule }), "warning"],
+    skipped: [t("{who} was not rung{rule}", { who, rule: result === "busy" ? ` (${t("busy")})` : rule }), "warning"],
     ring_group: [
       result === "overflow"
         ? t("Nobody answered in the ring group {name}", { name })

@@ -4,8 +4,8 @@ import { TriangleAlert, Upload } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, errorText } from "../../api";
 import { t } from "../../i18n";
+import { ImportNote } from "../../i18n/ServerText";
 import { ErrorAlert, Loading, SimpleTable, formatPhone, toast } from "../../kit";
-import { sentence } from "../connections/crm";
 import { type Contact, nameOf } from "./contact";
 
 type Report = Schemas["ContactImport"];
@@ -46,7 +46,9 @@ function Preview({ report }: { report: Report }) {
         <Alert role="note" color="yellow" icon={<TriangleAlert size={18} />}>
           <List size="sm" listStyleType="none" p={0}>
             {notes.map((note) => (
-              <List.Item key={note}>{sentence(note)}</List.Item>
+              <List.Item key={note}>
+                <ImportNote text={note} />
+              </List.Item>
             ))}
           </List>
         </Alert>

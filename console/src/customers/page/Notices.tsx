@@ -2,18 +2,14 @@
 
 import { Alert, List } from "@mantine/core";
 import { TriangleAlert } from "lucide-react";
-import { type Schemas, errorText, useAll, useGet } from "../../api";
+import { type Schemas, useAll, useGet } from "../../api";
 import { EmergencyNotices } from "../../emergency/Notices";
 import { useEmergency, useReferenceWarnings } from "../../emergency/queries";
 import { t } from "../../i18n";
+import { ServerWarning } from "../../i18n/ServerText";
 import { Section, SimpleTable, TextLink, tenantPath } from "../../kit";
-import { type Names, useNames, withNames } from "../../kit/names";
 import { type Customer, balanceTone, useManages } from "../account";
 import { BLOCK_COLUMNS } from "../blocks";
-
-/** The API writes "extension acme/101: forward.no_answer names …". */
-const inWords = (warning: string, tenant: string, names: Names) =>
-  errorText(withNames(warning.replaceAll(`${tenant}/`, "").replace(/(?<=[a-z])[._](?=[a-z])(?!\S*@)/g, " "), names));
 
 function TopUpAdvice({ tenant }: { tenant: string }) {
   const settings = useGet("/v1/tenants/{tenant}/payment-settings", { path: { tenant }, live: false }).data;
@@ -25,7 +21,7 @@ export function Notices({ customer, account }: { customer: Customer; account?: S
   const tenant = customer.name ?? "";
   const manages = useManages(tenant);
   const blocks = useAll("/v1/tenants/{tenant}/blocks", { path: { tenant } }).data ?? [];
-  const [warnings, names] = [useReferenceWarnings(), useNames()];
+  const warnings = useReferenceWarnings();
   const emergency = useEmergency().data;
   const tone = account && balanceTone(account, customer);
   const icon = <TriangleAlert size={18} />;
@@ -42,7 +38,9 @@ export function Notices({ customer, account }: { customer: Customer; account?: S
         <Alert color="yellow" role="status" icon={icon} title={t("Some settings name numbers that do not exist")}>
           <List size="sm" mah={160} style={{ overflowY: "auto" }} tabIndex={0}>
             {warnings.map((warning) => (
-              <List.Item key={warning}>{inWords(warning, tenant, names)}</List.Item>
+              <List.Item key={warning}>
+                <ServerWarning text={warning} />
+              </List.Item>
             ))}
           </List>
         </Alert>

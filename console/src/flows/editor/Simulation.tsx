@@ -69,6 +69,7 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
   const [error, setError] = useState<unknown>();
   const [isRunning, setRunning] = useState(false);
   const [errors, replies] = [errorsOf(problems), webhookOutcomes(flow)];
+  const names = useNames();
   const hasBot = Object.values(flow.steps).some((step) => step.stream);
   const keysError = /[^0-9*#A-D]/.test(script.keys ?? "") ? t("Use digits, * and #.") : undefined;
   const change = (changed: Script) => onScript({ ...script, ...changed });
@@ -81,7 +82,9 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
     onResult();
     try {
       const input = { path: { tenant, key: flow.name }, body: { ...script, flow } };
-      onResult(visitsOf(flow, (await api.post("/v1/tenants/{tenant}/flows/{key}/rehearsal", input)).steps));
+      const { steps } = await api.post("/v1/tenants/{tenant}/flows/{key}/rehearsal", input);
+      const { findingText, namingOf } = await import("../../pbx/numbers/route/stops");
+      onResult(visitsOf(flow, steps, (found) => findingText(found, namingOf(undefined, names))));
     } catch (failure) {
       if (!showRefusal(failure)) setError(failure);
     }

@@ -1,5 +1,6 @@
 // Attaches the server's refusal of a flow to the steps and fields that caused it.
 
+import { wordingOf } from "../../api/error";
 import { t } from "../../i18n";
 import { fieldsOf, valuesOf } from "./catalogue";
 import { type Flow, own } from "./flow";
@@ -50,7 +51,8 @@ function invalidStep(flow: Flow, detail: string): FlowProblem[] {
   const step = own(flow.steps, name);
   if (!step) return [];
   const field = (key?: string) => fieldsOf(step).find((field) => field.key === key);
-  const message = sentence(reason.replace(/`(\w+)`/g, (_, key: string) => `“${field(key)?.label ?? key}”`));
+  const message =
+    wordingOf(reason) ?? sentence(reason.replace(/`(\w+)`/g, (_, key: string) => `“${field(key)?.label ?? key}”`));
   return [{ step: name, field: field(/`(\w+)`/.exec(reason)?.[1])?.key, message }];
 }
 

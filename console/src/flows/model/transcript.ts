@@ -15,7 +15,11 @@ export interface Visit {
   followed?: string;
 }
 
-export function visitsOf(flow: Flow, transcript: Schemas["StepView"][]): Visit[] {
+export function visitsOf(
+  flow: Flow,
+  transcript: Schemas["StepView"][],
+  word: (found: string) => string | undefined,
+): Visit[] {
   const visits: Visit[] = [];
   for (const { step: name, found } of transcript) {
     let visit = visits.at(-1);
@@ -23,7 +27,7 @@ export function visitsOf(flow: Flow, transcript: Schemas["StepView"][]): Visit[]
     const step = own(flow.steps, name);
     const [, outcome, end] = /^ends with ([^\s,]+)(, and the call ends)?$/.exec(found) ?? [];
     if (!outcome || !step) {
-      visit.lines.push(sentence(found));
+      visit.lines.push(word(found) ?? sentence(found));
       continue;
     }
     if (!step.hangup) visit.outcome = outcomeLabel(step, outcome);

@@ -2,13 +2,13 @@ import { Alert, Button, List } from "@mantine/core";
 import { Hash, Plus, ShoppingBag } from "lucide-react";
 import { useState } from "react";
 import { Link } from "wouter";
-import { type Schemas, api, errorText, useGet, useMayAdminister, useSession, useTenant } from "../../api";
+import { type Schemas, api, useGet, useMayAdminister, useSession, useTenant } from "../../api";
 import { useReferenceWarnings } from "../../emergency/queries";
 import { RegistrationBadge, useLocationOfDid } from "../../emergency/registration";
 import { t } from "../../i18n";
+import { ServerWarning } from "../../i18n/ServerText";
 import { DataTable, FormDialog, Page, StatusBadge, TextField, formatPhone, tenantPath, useForm } from "../../kit";
 import { formatAmount, toE164 } from "../../kit";
-import { useNames, withNames } from "../../kit/names";
 import { sellsNumbers, useCatalog, useSubscriptions } from "../../shop/catalog";
 import { digitsError } from "../names";
 import { isDid } from "../routing/destination";
@@ -59,14 +59,13 @@ const SHOWN_WARNINGS = 10;
 function Warnings() {
   // The server also warns of each speed dial key, because it is not an extension.
   const warnings = useReferenceWarnings().filter((warning) => !warning.startsWith("device "));
-  const names = useNames();
   if (warnings.length === 0) return null;
   return (
     <Alert color="yellow" role="status" title={t("Some settings name a number that does not exist")}>
       <List size="sm">
         {warnings.slice(0, SHOWN_WARNINGS).map((warning) => (
           <List.Item key={warning}>
-            {errorText(withNames(warning.replace(/ [\w-]+\//, " ").replace(/(?<=[a-z])[._](?=[a-z])/g, " "), names))}
+            <ServerWarning text={warning} />
           </List.Item>
         ))}
         {warnings.length > SHOWN_WARNINGS && (

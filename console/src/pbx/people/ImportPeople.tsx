@@ -4,8 +4,9 @@ import { Alert, Button, FileInput, List } from "@mantine/core";
 import { Upload } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
-import { ApiError, type Schemas, api, errorText, useTenant } from "../../api";
+import { ApiError, type Schemas, api, useTenant } from "../../api";
 import { t } from "../../i18n";
+import { ImportNote } from "../../i18n/ServerText";
 import { Form, Page, Section, SwitchField, tenantPath, useField, useForm, useNavigate } from "../../kit";
 import { Quote } from "../../shop/Quote";
 import { ReadingHelp, TABLE_FILES } from "../phones/ImportPage";
@@ -63,7 +64,9 @@ function Faults({ faults }: { faults: string[] }): ReactNode {
     <Alert color="red" title={t("Nothing was imported. Correct the file, and choose it again.")}>
       <List size="sm">
         {faults.map((fault) => (
-          <List.Item key={fault}>{errorText(withoutFlags(fault, FIELDS))}</List.Item>
+          <List.Item key={fault}>
+            <ImportNote text={withoutFlags(fault, FIELDS)} />
+          </List.Item>
         ))}
       </List>
     </Alert>

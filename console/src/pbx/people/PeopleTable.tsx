@@ -1,7 +1,8 @@
 import { List, Text } from "@mantine/core";
 import type { ReactNode } from "react";
-import { type Schemas, errorText } from "../../api";
+import { type Schemas } from "../../api";
 import { t } from "../../i18n";
+import { ImportNote } from "../../i18n/ServerText";
 import { CopyButton, SimpleTable, StatusBadge, formatMac, formatPhone } from "../../kit";
 import { NameOf } from "../../kit/names";
 import { modelLabel } from "../phones/models";
@@ -30,7 +31,7 @@ function Status({ person }: { person: Person }): ReactNode {
       {retrying && <StatusBadge tone="info">{t("Tandem is trying again")}</StatusBadge>}
       {[...notes, ...(mail_error ? [mail_error] : [])].map((note) => (
         <Text key={note} size="xs" c="dimmed">
-          {errorText(note)}
+          <ImportNote text={note} />
         </Text>
       ))}
       {link && <CopyButton value={link} label={t("Copy the invitation link of {name}", { name })} />}
@@ -45,7 +46,9 @@ export function PeopleTable({ report: { people, notes } }: { report: Schemas["Pe
       {notes.length > 0 && (
         <List size="sm">
           {notes.map((note) => (
-            <List.Item key={note}>{errorText(note)}</List.Item>
+            <List.Item key={note}>
+              <ImportNote text={note} />
+            </List.Item>
           ))}
         </List>
       )}

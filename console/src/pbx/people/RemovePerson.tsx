@@ -1,18 +1,19 @@
 // Removes an extension with its users, after the server's dry run has shown what that changes.
 
 import { Alert, Text } from "@mantine/core";
-import { ApiError, type Schemas, api, errorText, usePreview, useTenant } from "../../api";
+import { ApiError, type Schemas, api, usePreview, useTenant } from "../../api";
 import { kindText } from "../../changes/wording";
 import { t } from "../../i18n";
+import { ServerWarning } from "../../i18n/ServerText";
 import { ErrorAlert, FormDialog, Loading, PickerField, SimpleTable, tenantPath, useForm, useNavigate } from "../../kit";
-import { useNames, withNames } from "../../kit/names";
+import { useNames } from "../../kit/names";
 import { labelOf } from "../../trash/entries";
 import { useExtensionLabel } from "../useExtensionLabel";
 
 const REMOVE = "/v1/tenants/{tenant}/people/{number}/remove";
 
 function Effects({ resources, warnings }: Schemas["RemovalView"]) {
-  const [tenant, names] = [useTenant(), useNames()];
+  const names = useNames();
   return (
     <>
       <SimpleTable
@@ -27,7 +28,7 @@ function Effects({ resources, warnings }: Schemas["RemovalView"]) {
       />
       {warnings.map((warning) => (
         <Alert key={warning} color="yellow" p="xs">
-          {errorText(withNames(warning.replaceAll(`${tenant}/`, ""), names))}
+          <ServerWarning text={warning} />
         </Alert>
       ))}
     </>

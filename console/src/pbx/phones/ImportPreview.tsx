@@ -1,6 +1,7 @@
 import { List, NativeSelect } from "@mantine/core";
-import { type Schemas, errorText } from "../../api";
+import { type Schemas } from "../../api";
 import { t } from "../../i18n";
+import { ImportNote } from "../../i18n/ServerText";
 import { Section, SimpleTable, formatMac } from "../../kit";
 import { toOptions } from "../fields";
 import { FIELDS, IGNORE, type Report, withoutFlags } from "./importing";
@@ -62,7 +63,9 @@ export function ImportPreview({ report: { rows, devices = [], notes = [] } }: { 
       {notes.length > 0 && (
         <List size="sm">
           {notes.map((note) => (
-            <List.Item key={note}>{errorText(withoutFlags(note))}</List.Item>
+            <List.Item key={note}>
+              <ImportNote text={withoutFlags(note)} />
+            </List.Item>
           ))}
         </List>
       )}

@@ -1,6 +1,7 @@
 // Sends a list of phones to the API, with a column mapping.
 
 import { ApiError, type Schemas, api } from "../../api";
+import { detailText } from "../../api/error";
 import { t, verbatim } from "../../i18n";
 import { modelKey } from "./models";
 
@@ -54,7 +55,7 @@ export async function sendList(tenant: string, options: ImportOptions, isPreview
     if (!(error instanceof ApiError)) throw error;
     const faults = error.errors.length > 0 ? error.errors : [error.message];
     const more = faults.length > SHOWN_FAULTS ? [t("{count} more", { count: faults.length - SHOWN_FAULTS })] : [];
-    const text = [...faults.slice(0, SHOWN_FAULTS).map((fault) => withoutFlags(fault)), ...more].join("; ");
+    const text = [...faults.slice(0, SHOWN_FAULTS).map((fault) => detailText(withoutFlags(fault))), ...more].join(" ");
     throw new ApiError(error.status, t("The list cannot be imported: {text}", { text }), "file");
   }
 }

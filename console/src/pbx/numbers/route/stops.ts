@@ -9,8 +9,10 @@ import { type Step, own } from "../../../flows/model/flow";
 import { outcomeLabel } from "../../../flows/model/outcomes";
 import { sentence } from "../../../flows/model/refusal";
 import { t } from "../../../i18n";
+import { reword } from "../../../i18n/server/reword";
+import { ROUTE } from "../../../i18n/server/route";
 import { formatDate, formatPhone, humanize } from "../../../kit";
-import type { Names } from "../../../kit/names";
+import { type Names, withNames } from "../../../kit/names";
 import { BUILT_IN } from "../../greetings/builtIn";
 
 type Finding = Schemas["StepView"];
@@ -33,7 +35,7 @@ export interface Stop extends Look {
 }
 
 /** Names an extension, and groups a phone number. `of` names a resource. */
-type Naming = ((number: string) => string) & { of: Names };
+export type Naming = ((number: string) => string) & { of: Names };
 type Wording = [pattern: RegExp, word: (parts: string[], name: Naming) => string, look?: Look];
 
 function promptName(key: string, name: Naming): string {
@@ -123,6 +125,12 @@ const OTHER_STOPS: Record<string, Look> = {
   target: { label: t("Destination"), icon: CircleAlert },
 };
 
+/** `undefined` for a finding that has no wording. */
+export function findingText(found: string, name: Naming): string | undefined {
+  const [pattern, word] = WORDINGS.find(([one]) => one.test(found)) ?? [];
+  return word?.(pattern?.exec(found)?.slice(1) ?? [], name) ?? reword(ROUTE, withNames(found, name.of));
+}
+
 function addLine(stop: Stop, found: string, step: Step | undefined, name: Naming): void {
   const [, outcome, end] = /^ends with ([^\s,]+)(, and the call ends)?$/.exec(found) ?? [];
   if (outcome) {
@@ -130,8 +138,8 @@ function addLine(stop: Stop, found: string, step: Step | undefined, name: Naming
     else stop.outcome = step ? outcomeLabel(step, outcome) : (own(KINDS.dial.outcomes, outcome) ?? humanize(outcome));
     return;
   }
-  const [pattern, word, look] = WORDINGS.find(([one]) => one.test(found)) ?? [];
-  const line = word?.(pattern?.exec(found)?.slice(1) ?? [], name) ?? sentence(found);
+  const [, , look] = WORDINGS.find(([one]) => one.test(found)) ?? [];
+  const line = findingText(found, name) ?? sentence(found);
   // A menu repeats its greeting for each try.
   if (line !== stop.lines.at(-1)) stop.lines.push(line);
   // The server makes up the steps of an extension, a queue or a mailbox, and their names mean nothing to the user.
