@@ -33,7 +33,7 @@ export default function Orders() {
           { header: t("Order"), cell: (order) => order.reference },
           { header: t("Customer"), sort: "tenant", cell: (order) => tenantName(order.tenant) },
           { header: t("Status"), sort: "state", cell: stateOf },
-          { header: t("Placed"), sort: "created", cell: (order) => formatDateTime(order.created) },
+          { header: t("Placed|order"), sort: "created", cell: (order) => formatDateTime(order.created) },
           { header: t("Once"), align: "right", secondary: true, cell: (one) => formatAmount(one.setup, one.currency) },
           {
             header: t("Monthly"),

@@ -39,7 +39,7 @@ test("a warning names its setting, on saving and in the overview", async ({ page
 test("an import's faults keep their lines", async ({ page, tenant }) => {
   await page.goto(`/t/${tenant}/extensions`);
   await page.getByRole("link", { name: "Personen importieren" }).click();
-  const buffer = Buffer.from("Nebenstelle,Name,E-Mail\n301,Eva,\n301,Max,\n302,Udo,nirgends\n");
+  const buffer = Buffer.from("Nebenstelle,Name,E-Mail\n301,Eva,eva@example.com\n301,Max,\n302,Udo,nirgends\n");
   await page.locator("input[type=file]").setInputFiles({ name: "team.csv", mimeType: "text/csv", buffer });
   await page.getByRole("button", { name: "Vorschau" }).click();
   await expect(page.getByText('Zeile 3: Nebenstelle "301": Dies steht schon in einer früheren Zeile.')).toBeVisible();

@@ -48,7 +48,7 @@ export function noteText(note: string): string {
   const [, noun = "", value, why = fault] = CELL.exec(fault) ?? [];
   const text = language !== "en" && (reword(IMPORT_NOTES, why) ?? refusalWording(why));
   if (!text) return errorText(note);
-  const place = line && t("Line {line}", { line: others ? `${line}, ${others}` : line });
+  const place = line && t("Line {line}|file", { line: others ? `${line}, ${others}` : line });
   const cell = `${COLUMNS[noun] ?? column ?? ""} ${value ?? ""}`.trim();
   return labelled(place, cell, text)
     .replace(/ and (\d+) more/, " (+$1)")
