@@ -19,7 +19,7 @@ const LINK_PAUSE_MS: u64 = 500;
 /// that it has forwarded back may go to the lost node. That call ends only with a retransmission or a repeated
 /// re-INVITE.
 const CARRIER_PAUSE_MS: u64 = 2_000;
-/// The same when a step gives up on another tenant's number, whose call needs only a commit to end.
+/// The same when a step or a transfer releases another tenant's party, whose call needs only a commit to end.
 const ON_NET_PAUSE_MS: u64 = 40;
 /// How long a transferee's INVITEs wait for the CANCELs of the consultation call whose step it starts again. A phone
 /// without call waiting would otherwise be busy with that call.
