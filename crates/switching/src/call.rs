@@ -398,6 +398,10 @@ impl Machine for Call {
         let is_changing = self.node_handover.is_frozen() || self.mobility.is_active();
         if !is_changing && self.offers.is_idle() && self.deferred_input.is_none() {
             self.offers.stream_renewal.advance(&mut self.legs, now);
+            let needs_audio = self.recorder.is_enabled() || self.streams.needs_audio();
+            if needs_audio && !self.is_unsettled() && !self.transfers.is_active() {
+                self.control.make_decodable(&mut self.legs, &mut self.offers, now);
+            }
         }
         self.move_to_conference_node(now);
         self.conclude(now);

@@ -27,6 +27,8 @@ pub(in crate::call) struct Control {
     codec_change: Option<Box<codec_change::CodecChange>>,
     /// A party has refused a change of codec, and is not asked again.
     is_codec_refused: bool,
+    /// The parties that were last offered G.711 for a recording or a stream.
+    asked_pair: Option<[LegId; 2]>,
 }
 
 /// Playbacks have clip IDs from here upwards. Call flows count theirs from 1.
@@ -131,7 +133,7 @@ impl Call {
         }
         let Some(first) = order.legs.first().copied().filter(|_| checked.is_ok()) else { return };
         if codec_change::is_needed(&self.legs, &order) {
-            return self.control.begin_codec_change(&mut self.legs, &mut self.offers, now, order);
+            return self.control.begin_codec_change(&mut self.legs, &mut self.offers, now, Some(order));
         }
         let legs = &order.legs;
         match order.action {
@@ -166,5 +168,9 @@ impl Leg {
     /// Whether Tandem can encode and decode the leg's audio.
     pub(in crate::call) fn has_own_codec(&self) -> bool {
         self.negotiated_codec().is_some_and(|codec| own::is_supported(&codec))
+    }
+
+    pub(in crate::call) fn has_relayed_codec(&self) -> bool {
+        self.negotiated_codec().is_some_and(|codec| !own::is_supported(&codec))
     }
 }

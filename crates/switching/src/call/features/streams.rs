@@ -19,6 +19,10 @@ pub(in crate::call) struct Streams {
 }
 
 impl Streams {
+    pub(in crate::call) fn needs_audio(&self) -> bool {
+        self.is_any_connected
+    }
+
     /// The set of connected streams has changed.
     pub(in crate::call) fn on_changed(&mut self, legs: &mut Legs, is_streamed: bool) {
         self.is_any_connected = is_streamed;

@@ -351,7 +351,7 @@ impl Call {
         true
     }
 
-    pub(super) fn is_unsettled(&self) -> bool {
+    pub(in crate::call) fn is_unsettled(&self) -> bool {
         self.offers.is_negotiating()
             || self.legs.is_moving()
             || self.mobility.is_active()

@@ -320,3 +320,32 @@ fn a_call_returns_to_g729_if_one_party_refuses_g711() {
         2000 api 101 play please-hold refused RelayedCodec"
     ));
 }
+
+#[test]
+fn a_recorded_g729_call_is_asked_once_to_take_g711() {
+    for (response, then) in
+        [("200 sdp", "- < INVITE"), ("488", "+ 101 < INVITE\n2230 101 > 200 sdp=g729\n- < INVITE")]
+    {
+        play(&format!(
+            "1000 start live sdp targets=102a
+            1010 commit
+            1100 102a > 200 sdp
+            1110 commit
+            1120 101 > ACK
+            1500 101 > INVITE sdp=g729
+            1510 102a > 200 sdp=g729
+            1520 commit
+            1530 101 > ACK
+            - < BYE
+            2000 pressed * by 102a
+            2100 pressed 1 by 102a
+            2110 commit
+            + 101 < INVITE
+            + 102a < INVITE
+            2210 101 > 200 sdp
+            2220 102a > {response}
+            - < BYE
+            {then}"
+        ));
+    }
+}

@@ -1,5 +1,7 @@
 //! A prompt and a handover need a codec that Tandem can encode. In a call with another one, such as G.729, the order
 //! waits while both parties are offered G.711. If one of them refuses, the other returns to the former codec.
+//!
+//! A recording and a stream need one that Tandem can decode, and cause the same offer.
 
 use tandem_sip::sdp::{Media, own};
 use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal, MoveKind, MoveOutcome};
@@ -14,7 +16,7 @@ use crate::machine::Now;
 
 #[derive(Debug, Clone)]
 pub(super) struct CodecChange {
-    order: ControlOrder,
+    order: Option<ControlOrder>,
     /// The audio line that each leg had before.
     former: Vec<(LegId, Media)>,
 }
@@ -47,7 +49,7 @@ impl Control {
         legs: &mut Legs,
         offers: &mut OfferAnswer,
         now: Now,
-        order: ControlOrder,
+        order: Option<ControlOrder>,
     ) {
         let line = |leg: &Leg| Some((leg.id, leg.media.local.parsed()?.audio()?.clone()));
         let former: Vec<(LegId, Media)> = legs.bridged_legs().filter_map(line).collect();
@@ -56,6 +58,22 @@ impl Control {
         }
         self.codec_change = Some(Box::new(CodecChange { order, former }));
         offers.send_due_refreshes(legs, now);
+    }
+
+    /// Offers G.711 in a settled call whose audio Tandem needs. Each pair of parties is asked once.
+    pub(in crate::call) fn make_decodable(&mut self, legs: &mut Legs, offers: &mut OfferAnswer, now: Now) {
+        let pair = legs.winner().map(|winner| [legs.caller.id, winner.id]);
+        let is_ready = |leg: &Leg| leg.t38().is_none() && !leg.acks.is_required();
+        if self.asked_pair != pair
+            && !self.is_changing_codec()
+            && !legs.info.is_emergency
+            && legs.bridged_legs().all(is_ready)
+            && legs.bridged_legs().any(Leg::has_relayed_codec)
+            && self.check_codec_change(legs).is_ok()
+        {
+            self.asked_pair = pair;
+            self.begin_codec_change(legs, offers, now, None);
+        }
     }
 
     /// Returns the waiting order once both parties have accepted.
@@ -83,10 +101,10 @@ impl Control {
         }
         if is_accepted {
             legs.request(Due::Media);
-            return Some(order);
+            return order;
         }
         self.is_codec_refused = true;
-        fail_handover(legs, &order);
+        order.iter().for_each(|order| fail_handover(legs, order));
         offers.send_due_refreshes(legs, now);
         None
     }

@@ -82,7 +82,7 @@ impl Recorder {
         self.enabled = Some((queue, interaction));
     }
 
-    pub(super) fn is_enabled(&self) -> bool {
+    pub(in crate::call) fn is_enabled(&self) -> bool {
         self.enabled.is_some()
     }
 
