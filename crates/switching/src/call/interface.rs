@@ -78,7 +78,8 @@ pub enum Input {
     },
     /// The clip with this ID has played to its end.
     Played(u32),
-    /// The recording that has just ended has no audio, because the caller has sent no RTP.
+    /// The recording that has just ended has no audio, because the caller has sent no RTP. Or the deletion of a message
+    /// has failed.
     NothingRecorded,
     /// The fax machines have agreed on a modem over audio (DCS in ITU-T T.30).
     FaxNegotiated,

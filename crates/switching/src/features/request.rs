@@ -78,7 +78,12 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
             voicemail::Visitor { state: view, tenant, extension, message }.ask(&request)
         }
         Request::UpdateVoicemail { id, is_deleted } => {
-            propose(voicemail::update_command(view, tenant, &id, is_deleted))
+            let on_failure = is_deleted.then_some(Input::NothingRecorded);
+            let command = voicemail::update_command(view, tenant, &id, is_deleted);
+            Response {
+                input: None,
+                commit: command.map(|command| Commit { command, on_success: None, on_failure }),
+            }
         }
         Request::FindExtension(search) => {
             let result = tandem_state::callflows::directory::find_extension(view, tenant, search);

@@ -91,13 +91,14 @@ impl FlowRunner {
         }
     }
 
-    /// Replaces the prompt that says that a recording is saved. Returns whether that prompt was playing.
+    /// Replaces the prompt that says that a recording is saved or deleted. Returns whether that prompt was playing.
     pub(in crate::call) fn withdraw_confirmation(&mut self) -> bool {
         let Some(running) = &mut self.running else { return false };
         let segments = running.clip.iter().flat_map(|clip| &clip.segments);
         let mut names: Vec<String> = segments.map(|segment| segment.name.clone()).collect();
-        let is_confirmation =
-            |name: &&mut String| matches!(name.as_str(), "greeting-saved" | "message-saved");
+        let is_confirmation = |name: &&mut String| {
+            matches!(name.as_str(), "greeting-saved" | "message-saved" | "message-deleted")
+        };
         let Some(first) = names.first_mut().filter(is_confirmation) else { return false };
         "not-possible".clone_into(first);
         running.play(names.into_iter(), false);
