@@ -120,7 +120,7 @@ impl Call {
             self.legs.terminate_leg(id);
         }
         let is_settled = !self.transfers.is_active() && !self.mobility.is_active();
-        if let Some((survey, queue)) = self.flow.take_survey(&self.legs, id).filter(|_| is_settled) {
+        if is_settled && let Some((survey, queue)) = self.flow.take_survey(&mut self.legs, id) {
             self.offers.terminate_pending_requests(&mut self.legs, &mut self.info_relay);
             self.attempts.return_to_queue(&self.legs, now, queue);
             self.transfer_to_flow(now, survey, self.legs.caller.domain());

@@ -13,6 +13,7 @@ use crate::call::legs::Legs;
 pub(super) struct Survey {
     question: Prompt,
     queue: String,
+    /// The caller, and the agent.
     parties: [String; 2],
 }
 
@@ -31,29 +32,38 @@ impl Survey {
 }
 
 impl FlowRunner {
-    /// The running flow has connected its caller.
+    /// The caller has been connected. A call pull runs no flow, and keeps the survey.
     pub(super) fn plan_survey(&mut self, legs: &Legs) {
-        let running = self.running.as_ref();
-        self.survey =
-            running.and_then(|one| Survey::new(legs, one.position.current_queue()?.0, one.survey.as_ref()));
+        let Some(running) = &self.running else { return };
+        let queue = running.position.current_queue();
+        self.survey = queue.and_then(|(queue, _)| Survey::new(legs, queue, running.survey.as_ref()));
     }
 
     pub(in crate::call) fn restore_survey(&mut self, legs: &Legs, queued: Option<&Queued>) {
-        let is_served = |one: &&Queued| {
-            matches!(one.stage, QueueStage::Served(..))
-                && one.draft.as_ref().is_some_and(|draft| draft.caller == legs.caller.party.number)
-        };
-        self.survey =
-            queued.filter(is_served).and_then(|one| Survey::new(legs, &one.queue, one.survey.as_ref()));
+        self.survey = queued.filter(|one| matches!(one.stage, QueueStage::Served(..))).and_then(|one| {
+            let (mut survey, draft) =
+                (Survey::new(legs, &one.queue, one.survey.as_ref())?, one.draft.as_ref()?);
+            let caller = survey.parties.iter().position(|number| *number == draft.caller)?;
+            survey.parties.swap(0, caller);
+            Some(survey)
+        });
     }
 
-    /// The flow that follows the BYE of this leg, and the queue as its callee.
-    pub(in crate::call) fn take_survey(&mut self, legs: &Legs, id: LegId) -> Option<(FlowPosition, Party)> {
-        let is_agent = matches!(legs.phase, Phase::Bridged { winner, .. } if winner == id);
-        let due = self
-            .survey
-            .take()
-            .filter(|one| is_agent && !legs.is_held() && parties(legs).as_ref() == Some(&one.parties))?;
-        Some((FlowPosition::survey(due.question.name())?, Party { number: due.queue, name: String::new() }))
+    /// The flow that follows the BYE of this leg, and the queue as its callee. A takeover may have swapped the roles
+    /// of the legs, which this undoes.
+    pub(in crate::call) fn take_survey(
+        &mut self,
+        legs: &mut Legs,
+        id: LegId,
+    ) -> Option<(FlowPosition, Party)> {
+        let due = self.survey.take().filter(|_| !legs.is_held())?;
+        let (agent, peer) =
+            (legs.bridged_legs().find(|leg| leg.id == id)?, legs.bridged_legs().find(|leg| leg.id != id)?);
+        let (is_due, peer) = ([&peer.party.number, &agent.party.number] == due.parties.each_ref(), peer.id);
+        let position = FlowPosition::survey(due.question.name()).filter(|_| is_due)?;
+        let Phase::Bridged { winner, .. } = &mut legs.phase else { return None };
+        *winner = id;
+        legs.swap_with_caller(peer);
+        Some((position, Party { number: due.queue, name: String::new() }))
     }
 }
