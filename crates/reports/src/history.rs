@@ -447,6 +447,13 @@ fn origin(cdrs: &[Cdr], call: CallId) -> Option<(CallDirection, Party, Party)> {
     {
         return Some((onward.direction, from.clone(), onward.to.clone()));
     }
+    // Until its destination is dialled, an originated call has only the caller's name for it.
+    let destination = &head.summary.as_ref().and_then(|summary| summary.from.as_ref()).unwrap_or(from).name;
+    let is_pstn = destination.strip_prefix('+').is_some_and(|rest| rest.parse::<u64>().is_ok());
+    if is_originated && is_pstn {
+        let party = |number: &String| Party { number: number.clone(), name: String::new() };
+        return Some((CallDirection::Outbound, party(&from.number), party(destination)));
+    }
     let name = own().find(|cdr| cdr.to.number == dialled).map(|cdr| cdr.to.name.clone());
     Some((direction, from.clone(), Party { number: dialled.to_owned(), name: name.unwrap_or_default() }))
 }
