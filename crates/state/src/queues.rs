@@ -11,6 +11,7 @@ mod misses;
 mod old_system;
 pub(crate) mod queue;
 pub(crate) mod statistics;
+pub(crate) mod unavailable;
 mod workplace;
 
 use std::collections::BTreeMap;

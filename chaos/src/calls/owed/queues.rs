@@ -120,3 +120,35 @@ fn the_survey_follows_only_the_hang_up_of_the_agent_who_answered() {
         assert_eq!((row.answered, row.score, by.as_deref()), (1, score, Some(last)), "{}", office.transcript);
     }
 }
+
+#[test]
+fn the_survey_follows_an_agent_who_has_pulled_the_call() {
+    for fault in ["", " & kill 1 900"] {
+        let queue = json!({"name": "n121", "agents": ["101"], "survey": "enter-number"});
+        let mut office = Office::with("").having("queues", json!([queue]));
+        office.ringing_after(&format!("dial p1 +121, answer 101, pull 101b{fault}, hangup 101b"));
+        assert!(office.seen.lines.contains_key(&CALLER), "{}", office.transcript);
+        office.ringing_after("press p1 4");
+        let row = office.simulation.queue_report(1, tandem_reports::queues::QueuesBy::Agent, "101");
+        assert_eq!((row.answered, row.score), (1, Some(4.0)), "{}", office.transcript);
+    }
+}
+
+#[test]
+fn a_timeline_says_why_no_agent_was_available() {
+    for (settings, steps, expected) in [
+        ("", "wait 0", None),
+        ("offline 102", "wait 0", Some("unreachable")),
+        ("dnd 102", "wait 0", Some("dnd")),
+        ("", "toggle 102 46", Some("logged_out")),
+        ("", "dial 102 103, answer 103", Some("busy")),
+    ] {
+        let mut office = office(settings, json!({}));
+        office.ringing_after(&format!("{steps}, dial p1 +121, wait 0, hangup p1"));
+        let calls = office.simulation.history(1);
+        let all = calls.iter().flat_map(|call| &call.cdrs).flat_map(tandem_reports::history::decisions);
+        let skipped = all.filter(|(_, one)| one.kind == tandem_state::calls::DecisionKind::Skipped);
+        let reasons = Vec::from_iter(skipped.map(|(_, one)| one.result.as_str()));
+        assert_eq!(reasons, expected.as_slice(), "{}", office.transcript);
+    }
+}

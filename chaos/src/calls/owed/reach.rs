@@ -142,5 +142,35 @@ fn the_mobiles_mailbox_places_no_call() {
         assert_eq!(office.ringing_after("wait 0").replace("m102", ""), "");
     }
     assert!(office.seen.lines.is_empty(), "{:?}", office.seen.lines);
-    assert_ne!(office.simulation.history(1)[0].outcome, tandem_reports::history::CallOutcome::Answered);
+    let call = office.simulation.history(1).remove(0);
+    assert_ne!(call.outcome, tandem_reports::history::CallOutcome::Answered);
+    assert_eq!(
+        (call.direction, call.dialled.number),
+        (tandem_state::CallDirection::Outbound, CALLER.number())
+    );
+}
+
+#[test]
+fn explain_says_why_a_mobile_or_a_forward_is_skipped() {
+    let mobile = MOBILE.number();
+    for (settings, expected) in [
+        (
+            json!({"ring_mobile": true, "mobile_hours": ["Fri 09:00-10:00"]}),
+            format!("{mobile} is skipped: it is outside its hours"),
+        ),
+        (
+            json!({"ring_mobile": true, "call_barring": [format!("deny {mobile}")]}),
+            format!("{mobile} is skipped: a call to it is refused"),
+        ),
+        (
+            json!({"forward": {"always": "103"}, "forward_except": ["101"]}),
+            "102 does not forward this caller to 103".to_owned(),
+        ),
+    ] {
+        let office = office("", settings);
+        for to in ["102", "111", "121"] {
+            let findings = office.simulation.explained("101", to);
+            assert_eq!(findings.iter().filter(|one| **one == expected).count(), 1, "{findings:#?}");
+        }
+    }
 }

@@ -19,6 +19,14 @@ impl Simulation {
         Simulation { asks_explain: false, ..self }
     }
 
+    /// The findings for a call in the first tenant.
+    #[cfg(test)]
+    pub(in crate::calls) fn explained(&self, from: &str, to: &str) -> Vec<String> {
+        let node = *self.processes.keys().next().unwrap();
+        let steps = explain(&self.context(node), self.tenant_id(1), from, to).steps;
+        steps.into_iter().map(|(_, text)| text).collect()
+    }
+
     /// `None` unless the step places a call while no other call could ring anybody.
     pub(super) fn predict(&self, step: &Step) -> Option<Prediction> {
         let (caller, tenant, dialled) = match step.action {

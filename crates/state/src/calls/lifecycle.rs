@@ -315,6 +315,9 @@ pub(crate) fn store_changed(
     state.calls.note_callers_departure(&state.common, &mut call);
     state.calls.sync_monitor(&state.common, step, &mut call);
     super::timeline::note_progress(&state.common, &state.calls, step.now, &mut call);
+    for skipped in crate::queues::unavailable::skipped_agents(state, &call).unwrap_or_default() {
+        call.timeline.note(step.now.since_ms(call.start), skipped);
+    }
     let (entered, id) = (room(&call), call.id);
     let former_step = state.calls.active.get(&id).and_then(Call::streaming_step);
     state.put_call(call);

@@ -387,6 +387,7 @@ fn outcome_of_route(
                 format!("{number} has no phone here, so {trunk} takes the call to the old system"),
             ));
         }
+        walk.note_unused_rules(&route.to.number, steps);
         walk.note(&route.to.number, Ring::Rings, forwarder);
         return trunk.map_or_else(|| Outcome::Extension(route.to.number.clone()), Outcome::Trunk);
     };

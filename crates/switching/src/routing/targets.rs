@@ -282,7 +282,7 @@ impl Resolver<'_> {
             return own
                 .resolved
                 .decisions
-                .push(Decision::by(DecisionKind::Skipped, number).with_result("unreachable"));
+                .push(Decision::by(DecisionKind::Skipped, number).with_result("refused"));
         }
         (mobile.resolved.is_own_mobile, mobile.resolved.decisions) = (true, Vec::new());
         own.others.push(mobile);

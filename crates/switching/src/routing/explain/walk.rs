@@ -6,7 +6,7 @@ use tandem_callflow::{Progress, TurnRequest};
 use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::config::{Extension, Queue};
 use tandem_state::hours::Circumstances;
-use tandem_state::{AgentState, CallDirection, Cause, Party, TenantId};
+use tandem_state::{CallDirection, Cause, Party, TenantId};
 
 use super::{ANONYMOUS, Steps};
 use crate::call::{FlowPosition, ResolveRequest};
@@ -113,6 +113,19 @@ impl<'a> Walk<'a> {
         flow.forwards_to(&call.with_its_forwards(view, tenant, own), is_reachable).map(str::to_owned)
     }
 
+    /// Names an extension's mobile and its forward of all calls, where they do not apply to this call.
+    pub(super) fn note_unused_rules(&self, number: &str, steps: &mut Steps) {
+        let (view, tenant) = (self.ctx.view, self.tenant);
+        let Some((own, config)) = view.extension(tenant, number).zip(view.tenant(tenant)) else { return };
+        let always = |own: &Extension| Some(own.forward.as_ref()?.always.clone()).filter(|to| !to.is_empty());
+        let for_caller = Approach::direct(&self.caller.number).with_its_forwards(view, tenant, own);
+        let forward = always(own).filter(|_| always(&for_caller).is_none());
+        steps.extend(forward.map(|to| ("forward", format!("{number} does not forward this caller to {to}"))));
+        if own.rings_mobile() && !own.rings_mobile_at(view.time, &config.timezone) {
+            steps.push(("target", format!("{} is skipped: it is outside its hours", own.mobile)));
+        }
+    }
+
     fn resolve(&self, position: &FlowPosition, payer: &Party, to: &[String]) -> Vec<Destination> {
         let request = ResolveRequest {
             from: payer.clone(),
@@ -159,12 +172,18 @@ impl<'a> Walk<'a> {
             forwards.map(|one| ("forward", format!("{} forwards the call to {}", one.party, one.to))),
         );
         let number = &resolved.to.number;
+        self.note_unused_rules(number, steps);
+        let (own, mobile): (Vec<&Decision>, Vec<&Decision>) =
+            of_kind(DecisionKind::Skipped).partition(|one| one.result != "refused");
+        steps.extend(
+            mobile.iter().map(|one| ("target", format!("{} is skipped: a call to it is refused", one.party))),
+        );
         if !found.targets.is_empty() {
             self.note(number, ring, by);
             return Some(of_kind(DecisionKind::Forward).next().map_or(number, |first| &first.party).clone());
         }
         let is_extension = self.ctx.view.extension(self.tenant, number).is_some();
-        let reason = match of_kind(DecisionKind::Skipped).next_back() {
+        let reason = match own.last() {
             Some(_) if *number == self.caller.number && resolved.cause == Cause::Busy => "caller",
             Some(skipped) => &skipped.result,
             None if is_extension || resolved.position.is_some() => "leads_elsewhere",
@@ -206,10 +225,10 @@ impl<'a> Walk<'a> {
         let queue = position.current_queue().and_then(|(name, _)| view.find::<Queue>(tenant, name));
         let Some(queue) = queue else { return };
         for number in queue.agents.iter().map(|agent| &agent.extension) {
-            let is_dnd = view.extension(tenant, number).is_some_and(|own| own.is_dnd(view.time, ""));
-            let reason = match queue.agent_state(view, tenant, number).0 {
-                AgentState::Idle if *number == self.caller.number => "busy",
-                AgentState::Idle => {
+            let reason = match queue.why_unavailable(view, tenant, number) {
+                Some(reason) => reason,
+                None if *number == self.caller.number => "busy",
+                None => {
                     for found in self.resolve(position, payer, std::slice::from_ref(number)) {
                         let available = self.note_destination(&found, Ring::Available, steps);
                         let step =
@@ -218,18 +237,6 @@ impl<'a> Walk<'a> {
                     }
                     continue;
                 }
-                AgentState::Offered | AgentState::Talking => "busy",
-                AgentState::WrapUp => "wrap_up",
-                AgentState::Paused if is_dnd => "dnd",
-                AgentState::Paused => "paused",
-                AgentState::Away
-                    if !view
-                        .extension(tenant, number)
-                        .is_some_and(|own| routing::is_reachable(self.ctx, tenant, own)) =>
-                {
-                    "unreachable"
-                }
-                AgentState::Away => "logged_out",
             };
             steps.push(("target", skipped_text(number, reason, Cause::Busy)));
             self.note(number, Ring::Skipped(reason.to_owned()), None);
