@@ -42,11 +42,11 @@ pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'stati
         }
         for (outcome, next) in &step.then {
             if !step.ends_with(outcome) {
+                let (known, former) = (step.outcomes(), step.outcomes().replace("unstaffed, ", ""));
                 return wrong(reason!(
                     UnknownOutcome,
-                    "{name}: has no outcome {outcome:?}; its outcomes are {}",
-                    was = "{name}: never ends with {outcome:?}; it ends with {}",
-                    step.outcomes()
+                    "{name}: has no outcome {outcome:?}; its outcomes are {known}",
+                    was = "{name}: never ends with {outcome:?}; it ends with {former}",
                 ));
             }
             if !steps.contains_key(next) {

@@ -287,7 +287,7 @@ const CALLED_BACK: &str = "called_back";
 impl Kind for QueueStep {
     type StepState = StepState;
 
-    const OUTCOMES: &'static str = "timeout, full, called_back, or a key";
+    const OUTCOMES: &'static str = "timeout, full, unstaffed, called_back, or a key";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.priority > QueueStep::PRIORITY_MAX {
