@@ -505,3 +505,14 @@ async fn the_field_of_a_422_is_a_path_into_the_request() {
     assert_eq!(reply.body["subject"], "extension acme/101 name");
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_account_opens_with_more_debt_than_its_credit_limit() {
+    let node = Node::start().await;
+    let account = json!({"rate_deck": "retail", "balance": "-12.50"});
+    node.apply(json!({"rate_decks": [{"name": "retail", "currency": "GBP", "rates": []}],
+        "tenants": [{"name": "acme", "domain": "acme.example", "currency": "GBP", "account": account}]}))
+        .await;
+    assert!(node.get("/v1/tenants/acme/account").await.field("balance").starts_with("-12.50"));
+    node.stop().await;
+}

@@ -65,6 +65,11 @@ crate::before_version! { 6:
     pub(super) fn predates_kinds_of_calls;
 }
 
+/// Before 6, an account cannot open with more debt than its credit limit, as an exported one may have.
+pub(super) fn limits_opening_debt(version: u16) -> bool {
+    version < 6
+}
+
 /// Before 6, the address schemes of Peppol are those of BIS 3.0.19.
 pub(super) fn lacks_added_peppol_schemes(version: u16) -> bool {
     version < 6

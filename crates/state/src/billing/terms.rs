@@ -305,18 +305,28 @@ impl Default for AccountSettings {
 }
 
 impl AccountSettings {
+    pub(crate) fn check_balance_at(&self, apply_version: u16) -> Result<(), ValidationError> {
+        if self
+            .balance
+            .0
+            .checked_add(self.credit_limit.0)
+            .is_some_and(|funds| funds >= 0 || !super::legacy::limits_opening_debt(apply_version))
+        {
+            return Ok(());
+        }
+        let why = reason!(
+            OutOfRange,
+            "has an opening balance below its credit limit",
+            was = "is opened below its credit limit"
+        );
+        Err(ValidationError::new("account", why))
+    }
+
     pub(crate) fn check(&self) -> Result<(), ValidationError> {
         let error = |why: Reason| Err(ValidationError::new("account", why));
         let SpendLimits { daily, monthly, extension_daily } = self.spend_limits;
         if self.credit_limit < Money(0) {
             return error(reason!(OutOfRange, "has a credit limit below zero"));
-        }
-        if self.balance.0.checked_add(self.credit_limit.0).is_none_or(|funds| funds < 0) {
-            return error(reason!(
-                OutOfRange,
-                "has an opening balance below its credit limit",
-                was = "is opened below its credit limit"
-            ));
         }
         if [daily, monthly, extension_daily].into_iter().flatten().any(|limit| limit < Money(0)) {
             return error(reason!(OutOfRange, "has a spend limit below zero"));

@@ -454,6 +454,7 @@ impl Resource for Tenant {
 
     fn check_at(&self, apply_version: u16) -> Result<(), ValidationError> {
         self.check()?;
+        self.account.iter().try_for_each(|terms| terms.check_balance_at(apply_version))?;
         let id = self.account.as_ref().and_then(|terms| terms.invoices.as_ref()?.peppol_id.as_deref());
         crate::billing::peppol::check_scheme_at("account", id, apply_version)
     }
