@@ -129,9 +129,11 @@ impl Sockets {
 
     /// Sends a message over a local flow.
     pub(crate) fn send_local(&self, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
+        // The response can be captured before `send` returns.
+        let now = self.node.cluster.now();
         let sent = self.transport.send(&path(flow), bytes.clone());
         if sent.is_ok() {
-            self.trace.capture(self.node.cluster.now(), true, flow, &bytes);
+            self.trace.capture(now, true, flow, &bytes);
             self.hep.capture(true, flow, &bytes);
         }
         if sent == Err(SendError::Fenced) {
