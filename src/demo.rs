@@ -65,7 +65,7 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
                     progress(&format!("cannot create a console link: {error:#}"));
                     None
                 });
-            let console = screen::console(tandem_api::has_console(), link.as_deref());
+            let console = screen::console(tandem_api::has_console(), link.as_deref(), !args.no_people);
             if let Err(error) = print(&screen::ready(&layout, &credentials, menu.as_deref(), &console)) {
                 progress(&format!("cannot print the instructions: {error:#}"));
             }

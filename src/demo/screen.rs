@@ -18,11 +18,12 @@ pub(super) fn ready(layout: &Layout, credentials: &Credentials, menu: Option<&st
 }
 
 /// The paragraph about the console. `link` logs the reader in.
-pub(super) fn console(is_built_in: bool, link: Option<&str>) -> String {
+pub(super) fn console(is_built_in: bool, link: Option<&str>, has_colleague: bool) -> String {
     match link {
         _ if !is_built_in => "This binary has no web console, because it was built without Node.js.\n  \
             To get the console, install Node.js 20 or later and build again.\n\n"
             .to_owned(),
+        Some(link) if !has_colleague => format!("console  {link}\n  Open it once in a browser.\n\n"),
         Some(link) => {
             format!(
                 "console  {link}\n  Open it once in a browser: it rings, and a colleague talks to you.\n\n"
@@ -108,7 +109,7 @@ mod tests {
 
     #[test]
     fn a_binary_without_a_console_says_so_and_shows_no_link() {
-        let text = console(false, Some("http://127.0.0.1:8080/#link=x"));
+        let text = console(false, Some("http://127.0.0.1:8080/#link=x"), true);
         assert!(
             text.contains("no web console") && text.contains("Node.js") && !text.contains("#link"),
             "{text}"
@@ -141,8 +142,12 @@ mod tests {
             extensions: vec![login("101"), login("102")],
             ..Credentials::default()
         };
-        let screen =
-            ready(&layout, &credentials, Some("600"), &console(true, Some("http://127.0.0.1:8080/#link=x")));
+        let screen = ready(
+            &layout,
+            &credentials,
+            Some("600"),
+            &console(true, Some("http://127.0.0.1:8080/#link=x"), true),
+        );
         assert!(screen.starts_with("ready: 3 nodes with a quorum, SIP on 127.0.0.1:5060, 127.0.0.2:5060"));
         let second = "sip:102@acme.example  user 102  password secret  outbound proxy 127.0.0.2:5060";
         assert!(screen.contains(second), "{screen}");
