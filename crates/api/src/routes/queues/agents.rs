@@ -219,6 +219,13 @@ pub(super) fn agent_view_within(
         (AgentState::Talking, _) if view.calls.only_rings(&view.common, tenant, extension) => {
             (AgentState::Offered, ClusterTime::default())
         }
+        (AgentState::Talking, _) => {
+            let answer = |call: &tandem_state::Call| match &call.queued.as_ref()?.stage {
+                tandem_state::QueueStage::Served(by, at) if by == extension => Some(*at),
+                _ => None,
+            };
+            (AgentState::Talking, view.calls.of_tenant(tenant).find_map(answer).unwrap_or_default())
+        }
         known => known,
     };
     let own =
