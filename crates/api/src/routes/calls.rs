@@ -63,7 +63,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[utoipa::path(get, path = "/v1/calls", tag = "calls", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<CallView>)))]
 pub(crate) async fn list_all(list: Listing) -> Listed {
-    list.read(move |session, page| page_of_calls(&session.view, None, None, page)).await
+    list.read(move |session, page| page_of_calls(session, None, page)).await
 }
 
 /// List a tenant's active calls
@@ -74,8 +74,7 @@ pub(crate) async fn list_all(list: Listing) -> Listed {
 pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, page| {
         let (tenant, _) = session.tenant(&tenant)?;
-        let only = session.only_extension();
-        page_of_calls(&session.view, Some(tenant), only, page)
+        page_of_calls(session, Some(tenant), page)
     })
     .await
 }
@@ -115,7 +114,7 @@ pub(crate) async fn show_any(
     Path(id): Path<String>,
 ) -> Result<JsonResponse<CallView>, Problem> {
     let call = find(&session.view, None, &id)?;
-    Ok(session.respond(CallView::of(&session.view, call)))
+    Ok(session.respond(call_view(&session, call)))
 }
 
 /// Get a tenant's active call
@@ -130,7 +129,7 @@ pub(crate) async fn show(
 ) -> Result<JsonResponse<CallView>, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
     let call = find_visible(&session, tenant, &id)?;
-    Ok(session.respond(CallView::of(&session.view, call)))
+    Ok(session.respond(call_view(&session, call)))
 }
 
 /// Hang up a call of any tenant
@@ -226,14 +225,21 @@ pub(super) fn find_controllable<'a>(
     tenant: TenantId,
     id: &str,
 ) -> Result<&'a Call, Problem> {
-    let (call, extension) = (find_visible(session, tenant, id)?, &session.identity.extension);
-    let queue = call.queued.as_ref().map_or("", |queued| &queued.queue);
+    let call = Some(find_visible(session, tenant, id)?).filter(|call| is_in_own_queues(session, call));
+    call.ok_or_else(|| Problem::not_found("no such call in your queues"))
+}
+
+fn is_in_own_queues(session: &Session, call: &Call) -> bool {
+    let (queue, extension) =
+        (call.queued.as_ref().map_or("", |queued| &queued.queue), &session.identity.extension);
     // An anonymous party has no number either.
-    let is_own = !extension.is_empty() && involves(&session.view, call, extension);
-    if is_own || session.identity.can_see_queue(queue) {
-        return Ok(call);
-    }
-    Err(Problem::not_found("no such call in your queues"))
+    session.identity.can_see_queue(queue)
+        || (!extension.is_empty() && involves(&session.view, call, extension))
+}
+
+fn call_view(session: &Session, call: &Call) -> CallView {
+    let may_hang_up = session.identity.limited_to.is_none() && is_in_own_queues(session, call);
+    CallView { may_hang_up, ..CallView::of(&session.view, call) }
 }
 
 pub(super) fn involves(state: &State, call: &Call, extension: &str) -> bool {
@@ -242,11 +248,11 @@ pub(super) fn involves(state: &State, call: &Call, extension: &str) -> bool {
 }
 
 fn page_of_calls(
-    state: &State,
+    session: &Session,
     tenant: Option<TenantId>,
-    only: Option<&str>,
     page: &PageQuery,
 ) -> Result<List<CallView>, Problem> {
+    let (state, only) = (&*session.view, session.only_extension());
     let after: Option<CallId> = page.after::<String>()?.and_then(|id| id.parse().ok());
     let from = after.map_or(Bound::Unbounded, Bound::Excluded);
     let following = state.calls.active().range((from, Bound::Unbounded)).map(|(_, call)| call);
@@ -254,5 +260,5 @@ fn page_of_calls(
     let following = following.filter(|call| only.is_none_or(|extension| involves(state, call, extension)));
     let following = following.filter(|call| state.calls.is_listed(call));
     let (calls, next_cursor) = page.paginate(following, |call| call.id.to_string())?;
-    Ok(List { items: calls.into_iter().map(|call| CallView::of(state, call)).collect(), next_cursor })
+    Ok(List { items: calls.into_iter().map(|call| call_view(session, call)).collect(), next_cursor })
 }

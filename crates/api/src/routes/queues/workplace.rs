@@ -2,7 +2,7 @@
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
-use tandem_state::config::{Conference, Queue};
+use tandem_state::config::Queue;
 use tandem_state::queues::QueueAction;
 use tandem_state::queues::log::QueueCall;
 use tandem_state::{Call, QueueStage, State, TenantId};
@@ -36,17 +36,6 @@ struct WorkplaceView {
     queues: Vec<WorkplaceQueue>,
     /// Calls. The present one, and those of the last 15 minutes, newest first.
     calls: Vec<WorkplaceCall>,
-    /// Free rooms. For an agent, the conference rooms that are empty, have no PIN and call nobody.
-    rooms: Vec<WorkplaceRoom>,
-}
-
-/// A room into which an agent can take a caller and a colleague.
-#[derive(Debug, Serialize, ToSchema)]
-struct WorkplaceRoom {
-    /// Name. The room's name. Example: `"board"`.
-    name: String,
-    /// Display name. The name that people see. Example: `"Board room"`.
-    display_name: String,
 }
 
 /// One of an agent's queues.
@@ -168,17 +157,6 @@ impl<'a> Assigned<'a> {
     }
 }
 
-fn free_rooms(view: &State, tenant: TenantId) -> Vec<WorkplaceRoom> {
-    let open = view.all_of::<Conference>(tenant).filter(|room| {
-        room.pin.is_empty() && room.moderator_pin.is_empty() && room.calls.is_empty() && !room.pages
-    });
-    let free = open
-        .filter(|room| view.conferences.participants_of(&view.calls, tenant, &room.name).next().is_none());
-    free.take(LISTED_MAX)
-        .map(|room| WorkplaceRoom { name: room.name.clone(), display_name: room.label().to_owned() })
-        .collect()
-}
-
 /// A supervisor sees an agent's work only in the own queues.
 fn may_see(session: &Session, agent: &str, queue: &str) -> bool {
     agent == session.identity.extension
@@ -212,7 +190,6 @@ async fn show(
     Ok(session.respond(WorkplaceView {
         agent: agent_view(view, tenant, &agent),
         queues: queues.collect(),
-        rooms: if view.is_agent(tenant, &agent) { free_rooms(view, tenant) } else { Vec::new() },
         calls,
     }))
 }

@@ -1,6 +1,6 @@
 //! The reports that count the calls of the call history: the missed ones, and all by their outcome.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -84,9 +84,43 @@ pub(crate) async fn missed_calls(
     list.whole(blocking(move || calls.missed(&archive, &view, by, &zone)).await??).await
 }
 
+/// The grouping of the calls by outcome.
+#[derive(Debug, Clone, Copy, Default, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum OutcomesBy {
+    #[default]
+    Direction,
+    Number,
+    Extension,
+}
+
+impl OutcomesBy {
+    /// The rows in which a call counts.
+    fn keys(self, call: &Interaction, is_extension: impl Fn(&str) -> bool) -> BTreeSet<String> {
+        let is_inbound = call.direction == CallDirection::Inbound;
+        match self {
+            OutcomesBy::Direction => [variant_name(call.direction)].into(),
+            OutcomesBy::Number => is_inbound.then(|| call.dialled.number.clone()).into_iter().collect(),
+            OutcomesBy::Extension => {
+                let rung = call
+                    .cdrs
+                    .iter()
+                    .map(|cdr| &cdr.to.number)
+                    .filter(|_| call.outcome != CallOutcome::Answered);
+                let all = rung.chain(&call.handled_by).chain((!is_inbound).then_some(&call.from.number));
+                all.filter(|number| is_extension(number)).cloned().collect()
+            }
+        }
+    }
+}
+
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct OutcomesQuery {
+    /// The grouping of the rows. The default is `direction`. `number` has the inbound calls by dialled number. With
+    /// `extension`, a call counts for its caller and for each extension that answered, or else for each that it rang.
+    #[param(inline)]
+    by: Option<OutcomesBy>,
     /// Only calls that started at or after this time (RFC 3339). The default is 30 days before `until`.
     #[param(format = DateTime)]
     since: Option<String>,
@@ -112,7 +146,7 @@ pub(crate) async fn outcomes(
     let (tenant, _) = session.tenant(&tenant)?;
     let calls = Calls::of(&session, tenant, query.since.as_deref(), query.until.as_deref())?;
     let (archive, view) = (api.cluster.archive(), session.view.clone());
-    list.whole(blocking(move || calls.outcomes(&archive, &view)).await??).await
+    list.whole(blocking(move || calls.outcomes(&archive, &view, query.by.unwrap_or_default())).await??).await
 }
 
 pub(crate) fn period(
@@ -197,19 +231,27 @@ impl Calls {
         is_whole.then(|| counts.into_iter().map(row).collect()).ok_or_else(|| too_many("were not answered"))
     }
 
-    fn outcomes(&self, archive: &Archive, view: &State) -> Result<Vec<CallOutcomesView>, Problem> {
-        let mut rows = BTreeMap::<String, CallOutcomesView>::new();
+    fn outcomes(
+        &self,
+        archive: &Archive,
+        view: &State,
+        by: OutcomesBy,
+    ) -> Result<Vec<CallOutcomesView>, Problem> {
+        let mut rows = BTreeMap::<(String, String), CallOutcomesView>::new();
         let is_whole = self.visit((archive, view), Candidates::All, |call| {
-            let row = rows.entry(variant_name(call.direction)).or_default();
-            row.calls += 1;
-            *match call.outcome {
-                CallOutcome::Answered => &mut row.answered,
-                CallOutcome::Missed => &mut row.missed,
-                CallOutcome::Voicemail => &mut row.voicemail,
-                CallOutcome::Failed => &mut row.failed,
-            } += 1;
+            for key in by.keys(&call, |number| view.extension(self.tenant, number).is_some()) {
+                let row = rows.entry((key, variant_name(call.direction))).or_default();
+                row.talk_s += u64::from(call.talk_s);
+                row.calls += 1;
+                *match call.outcome {
+                    CallOutcome::Answered => &mut row.answered,
+                    CallOutcome::Missed => &mut row.missed,
+                    CallOutcome::Voicemail => &mut row.voicemail,
+                    CallOutcome::Failed => &mut row.failed,
+                } += 1;
+            }
         })?;
-        let rows = rows.into_iter().map(|(direction, row)| CallOutcomesView { direction, ..row });
+        let rows = rows.into_iter().map(|((key, direction), row)| CallOutcomesView { key, direction, ..row });
         is_whole.then(|| rows.collect()).ok_or_else(|| too_many("started"))
     }
 }

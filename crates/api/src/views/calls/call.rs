@@ -66,6 +66,9 @@ pub struct CallView {
     /// Recording available. The tenant has call recording, by its `recording` quota or an add-on.
     #[serde(default)]
     pub recording_available: bool,
+    /// May hang up. It is `false` for limited staff, and for a call outside a supervisor's queues.
+    #[serde(default)]
+    pub may_hang_up: bool,
 }
 
 /// A call that a request has originated.
@@ -168,6 +171,7 @@ impl CallView {
             linked_legs,
             recording: state.calls.is_recorded(call),
             recording_available: state.recording_quota(call.tenant).is_some(),
+            may_hang_up: true,
         }
     }
 }

@@ -134,6 +134,9 @@ pub struct MissedCallsView {
 /// The calls in one direction, by their outcome in the call history.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CallOutcomesView {
+    /// Key. The direction, the dialled number or the extension, as `by` asks. Example: `"101"`.
+    #[serde(default)]
+    pub key: String,
     /// Direction. `inbound`, `outbound` or `internal`. Example: `"inbound"`.
     pub direction: String,
     /// Calls. The sum of the four outcomes. Example: `120`.
@@ -146,6 +149,9 @@ pub struct CallOutcomesView {
     pub voicemail: u64,
     /// Failed. Example: `3`.
     pub failed: u64,
+    /// Talk time. The seconds of the whole calls. Example: `9400`.
+    #[serde(default)]
+    pub talk_s: u64,
 }
 
 /// An interaction as one role may see it.
