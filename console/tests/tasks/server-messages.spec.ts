@@ -1,4 +1,4 @@
-// What the server says in English reaches a German customer in German, with its values.
+// An English message of the server reaches a German customer in German, with its values.
 
 import type { Page } from "@playwright/test";
 import { expect, test as base } from "../fixtures.ts";
