@@ -66,6 +66,7 @@ const TIMES: [(&str, &[&str]); 2] = [
             "AlertRecord.cleared",
             "LocalDay.ends",
             "QueueRecord.at",
+            "TrashItem.tenure",
             "QueueAction.Mailed.2",
             "ReportMail.mailed_until",
         ],

@@ -175,6 +175,22 @@ impl Session {
         (self.identity.role == UserRole::User).then_some(&self.identity.extension)
     }
 
+    /// The start of the oldest call or recording that the session may see. A user's number may have had another owner.
+    pub(crate) fn sees_since(&self) -> Option<tandem_state::ClusterTime> {
+        self.view.calls.tenure_of(self.identity.owner, self.only_extension()?)
+    }
+
+    pub(crate) fn sees_time(&self, start: tandem_state::ClusterTime) -> bool {
+        self.sees_since().is_none_or(|since| since <= start)
+    }
+
+    pub(crate) fn sees_cdr(&self, cdr: &tandem_state::Cdr) -> bool {
+        let is_party = |own: &str| cdr.from.number == own || cdr.to.number == own;
+        self.can_see_tenant(cdr.tenant)
+            && self.only_extension().is_none_or(is_party)
+            && self.sees_time(cdr.start)
+    }
+
     /// Whether the extension is an agent of a queue that the token may see.
     pub(crate) fn can_see_agent(&self, tenant: TenantId, extension: &str) -> bool {
         let mut queues =

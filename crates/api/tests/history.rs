@@ -491,3 +491,89 @@ async fn blocked_callers_mailbox_logins_and_feature_codes_are_not_missed() {
     assert_eq!(fields(&entries, &["kind", "result"]), expected);
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_numbers_next_user_sees_nothing_of_the_predecessor() {
+    const ACME: &str = "/v1/tenants/acme";
+    let node = Node::with_tenants().await;
+    let post = async |path: &str, body| {
+        let reply = node.send("POST", &format!("{ACME}/{path}"), &node.operator, body).await;
+        assert!(reply.status < 300, "{}", reply.text);
+    };
+    let hire = async || {
+        let extensions = json!([{"number": "150", "password": "very-secret"}]);
+        node.apply(json!({"tenants": [{"name": "acme", "extensions": extensions}]})).await;
+    };
+    let talk = async |id: u64, start: ClusterTime| {
+        let call = Call::inbound(&node, id).answers("150", 0, 5, 60);
+        let call = call.with(|cdr| (cdr.start, cdr.answer, cdr.end) = (start, Some(start), start));
+        node.archive(call.cdrs.into_iter()).await;
+        let recording =
+            Recording { id: format!("r{id}"), start, parties: vec![party("150")], ..Recording::default() };
+        let store = Command::Configure { changes: vec![ConfigChange::put("acme", recording)] };
+        let stored = node.cluster.propose(Principal::Node(node.cluster.node_id()), None, store).await;
+        stored.unwrap().outcome.unwrap();
+    };
+    let sees_only = async |own: u64| {
+        let user = json!({"tenant": "acme", "role": "user", "extension": "150"});
+        let token = node.send("POST", "/v1/tokens", &node.operator, user).await.field("token");
+        let get = async |path: &str| node.request("GET", path, &token, None, &[]).await;
+        for list in ["cdrs", "interactions", "recordings"] {
+            let reply = get(&format!("{ACME}/{list}")).await;
+            assert_eq!(reply.column("id").len(), 1, "{}", reply.text);
+        }
+        for (id, call) in [(1, CallId(1)), (2, CallId(2))] {
+            for path in [
+                path_of(id.into()),
+                format!("{ACME}/recordings/r{id}"),
+                format!("{ACME}/calls/{call}/quality-reports"),
+            ] {
+                assert_eq!(get(&path).await.status, if id == own { 200 } else { 404 }, "{path}");
+            }
+            assert_eq!(get(&format!("/v1/search?q={call}")).await.text.contains("Ended call"), id == own);
+        }
+    };
+    let remove_and_restore = async || {
+        post("people/150/remove", json!({})).await;
+        let id =
+            node.get(&format!("{ACME}/changes")).await.body["items"][0]["id"].to_string().replace('"', "");
+        post(&format!("changes/{id}/undo"), json!({})).await;
+    };
+    hire().await;
+    talk(1, node.cluster.view().time.shifted(-60_000)).await;
+    remove_and_restore().await;
+    sees_only(1).await;
+    post("people/150/remove", json!({})).await;
+    hire().await;
+    talk(2, node.cluster.view().time).await;
+    sees_only(2).await;
+    remove_and_restore().await;
+    sees_only(2).await;
+    assert_eq!(node.get(&format!("{ACME}/recordings")).await.column("id"), ["r1", "r2"]);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn outcomes_are_grouped_by_dialled_number_and_by_extension() {
+    let node = Node::with_tenants().await;
+    let connected = || vec![(5, Decision::by(Kind::Connected, "101"))];
+    let calls = [
+        Call::inbound(&node, 1).answers("101", 0, 5, 65).timeline(connected()),
+        Call::inbound(&node, 2)
+            .rings("101", Cause::NoAnswer)
+            .rings("101", Cause::NoAnswer)
+            .timeline(Vec::new()),
+        Call::inbound(&node, 3).answers(MOBILE, 0, 5, 15).paid_by("101").packets(9, 9),
+    ];
+    node.archive(calls.into_iter().flat_map(|call| call.cdrs).collect::<Vec<_>>().into_iter()).await;
+    let report = async |by: &str| {
+        let path = format!("/v1/tenants/acme/reports/outcomes?since={}&by={by}", MONTH_START.rfc3339());
+        fields(&node.get(&path).await.body["items"], &["key", "direction", "answered", "missed", "talk_s"])
+    };
+    assert_eq!(report("number").await, json!([[DID, "inbound", 1, 1, 60]]));
+    assert_eq!(
+        report("extension").await,
+        json!([["101", "inbound", 1, 1, 60], ["101", "outbound", 1, 0, 10]])
+    );
+    node.stop().await;
+}

@@ -34,7 +34,6 @@ async fn a_successor_gets_what_only_the_leaver_had_and_an_undo_returns_it() {
         "{}",
         planned.text
     );
-    assert!(planned.text.contains("whoever gets extension 101 next"), "{}", planned.text);
     assert_eq!(remove(json!({"successor": "102"})).await.body, planned.body);
     assert_eq!(node.get(&format!("{ACME}/registrations/ended/101")).await.status, 404);
     let acme = node.get("/v1/config").await.body["tenants"][0].clone();

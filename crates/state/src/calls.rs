@@ -27,6 +27,7 @@ pub(crate) mod parties;
 pub(crate) mod salvage;
 pub(crate) mod scheduled_call;
 pub(crate) mod scheduler;
+mod tenure;
 pub(crate) mod timeline;
 pub(crate) mod trail;
 
@@ -70,6 +71,8 @@ subject_tables! {
             59 last_callers: OrdMap<(TenantId, String), String> => Owner::Key(|tenant| (tenant, String::new())),
             /// The PSTN caller of each extension's latest call.
             100 last_parties: OrdMap<(TenantId, String), String> => Owner::Key(|tenant| (tenant, String::new())),
+            /// See [`Calls::tenure_of`].
+            56 tenures: OrdMap<(TenantId, String), crate::ClusterTime> => Owner::Key(|tenant| (tenant, String::new())),
         }
         derived {
             /// Callers' legs by the Call-ID of their INVITEs.
@@ -97,7 +100,10 @@ subject_tables! {
 }
 
 impl Subject for Calls {
-    fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        if change.kind == Kind::Extension {
+            self.follow_extension(common, change);
+        }
         if change.removes(Kind::Extension) {
             self.last_callers.remove(&(change.owner, change.key.to_owned()));
             self.last_parties.remove(&(change.owner, change.key.to_owned()));
@@ -112,7 +118,8 @@ impl Subject for Calls {
         self.erase_last_callers(person);
     }
 
-    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+    fn shift_times(&mut self, common: &Common, by_ms: i64) {
+        self.cap_tenures(common.time);
         self.active.0.shift_times(by_ms);
         self.legs.0.shift_times(by_ms);
     }

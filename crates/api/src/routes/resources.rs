@@ -113,6 +113,7 @@ pub(super) fn is_visible(session: &Session, one: &DynResource) -> bool {
     session
         .only_extension()
         .is_none_or(|extension| one.concerns_extension(extension) || is_for_member(extension))
+        && one.downcast::<tandem_state::config::Recording>().is_none_or(|one| session.sees_time(one.start))
         && one.queue().is_none_or(|queue| session.identity.can_see_queue(queue))
         && (!is_ownable(one.kind()) || resale::owned::manages(session, one))
 }

@@ -87,6 +87,7 @@ impl QueueCallView {
             agent: record.agent.clone(),
             agent_name: view
                 .extension(record.tenant, &record.agent)
+                .filter(|own| view.calls.tenure_of(record.tenant, &own.number) <= Some(record.at))
                 .map(|own| own.name.clone())
                 .unwrap_or_default(),
             wait_s: QueueReportRow::seconds(call.waited_ms),

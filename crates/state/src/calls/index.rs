@@ -122,6 +122,7 @@ impl Calls {
             legs: legs.clone(),
             last_callers,
             last_parties,
+            tenures: self.tenures.clone(),
             ..Calls::default()
         };
         trunks.release_all_channels();

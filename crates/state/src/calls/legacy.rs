@@ -71,6 +71,8 @@ crate::before_version! { 6:
     pub(super) fn merges_inbound_calls;
     /// A call that reports more paid time than its payers can afford ends at the time of the log entry.
     pub(super) fn drops_unpaid_end;
+    /// A new extension has all earlier calls of its number.
+    pub(super) fn predates_tenures;
 }
 
 /// The most legs and attempts of one call in this state machine version.

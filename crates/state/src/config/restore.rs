@@ -183,6 +183,9 @@ fn finish(state: &mut State, entry: &TrashEntry, items: &[&TrashItem]) -> Result
         if let Some(key) = item.resource.audio_key(entry.owner) {
             state.speech.set_transcript(key, item.transcript.as_deref().cloned());
         }
+        if let DeletedResource::Extension(own) = &item.resource {
+            state.calls.set_tenure(entry.owner, &own.number, item.tenure);
+        }
         if let DeletedResource::Number(did) = &item.resource {
             state.numbers.set_added_at(&did.number, item.added_at);
         }

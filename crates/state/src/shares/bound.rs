@@ -96,7 +96,7 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         61 => Bound::Share(Share::ErasuresPerDay),
         4 => Bound::Share(Share::Calls),
         5 | 34 | 39 => Bound::Follows(Share::Calls),
-        3 | 16 | 41 | 42 | 46 | 59 | 94 | 100 => Bound::Follows(Share::Extensions),
+        3 | 16 | 41 | 42 | 46 | 56 | 59 | 94 | 100 => Bound::Follows(Share::Extensions),
         67 => Bound::Rule("a queue call stays for 15 minutes, and other records until the next tick"),
         68 => Bound::Follows(Share::Users),
         69 => Bound::Rule("a tenant has at most DISPLAYS_MAX"),

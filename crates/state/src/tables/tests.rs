@@ -118,6 +118,7 @@ fn fill_phones(state: &mut State) {
     state.queues.edit().statistics.insert((ID, ZERO, StatsSubject::Agent("101".into())), Default::default());
     state.calls.edit().last_callers.insert((ID, "101".into()), "102".into());
     state.calls.edit().last_parties.insert((ID, "101".into()), "+441".into());
+    state.calls.edit().tenures.insert((ID, "101".into()), ZERO);
     state.ring_groups.edit().logouts.insert((ID, "101".into()), BTreeSet::from(["a".to_owned()]));
     state.ring_groups.edit().rotations.insert((ID, "a".into()), 1);
     state.recordings.edit().daily_ms.insert((ID, 1), 1);

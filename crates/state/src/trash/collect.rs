@@ -101,8 +101,8 @@ fn kept(kind: Kind) -> Kept {
 /// a reseller's bank transfers, certificates, the logins and rotations of ring groups, and queues' reports.
 /// No derived table depends on them. A test lists the tenant's other tables, so a new
 /// one must be in one of the lists.
-pub(crate) const KEPT_TABLES: [u64; 21] =
-    [12, 20, 16, 17, 18, 23, 25, 27, 28, 33, 40, 41, 45, 50, 57, 58, 60, 64, 67, 68, 90];
+pub(crate) const KEPT_TABLES: [u64; 22] =
+    [12, 20, 16, 17, 18, 23, 25, 27, 28, 33, 40, 41, 45, 50, 56, 57, 58, 60, 64, 67, 68, 90];
 
 impl Trash {
     /// Keeps what the changes of a command have removed from `before`. A node's own removals, such as those of

@@ -27,6 +27,9 @@ pub struct TrashItem {
     /// The log position at which a DID was added. The oldest DID is the default caller ID.
     #[n(5)]
     pub(crate) added_at: Option<u64>,
+    /// Since when an extension has had its number's calls.
+    #[n(6, since = 6)]
+    pub(crate) tenure: Option<ClusterTime>,
 }
 
 macro_rules! by_kind {
@@ -153,7 +156,9 @@ impl TrashItem {
             DeletedResource::Number(did) => state.numbers.added_at().get(&did.number).copied(),
             _ => None,
         };
+        let is_extension = matches!(resource, DeletedResource::Extension(_));
         TrashItem {
+            tenure: state.calls.tenure_of(owner, resource.key()).filter(|_| is_extension),
             added_at,
             resource,
             transcript: transcript.map(Box::new),

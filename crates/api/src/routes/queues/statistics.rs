@@ -177,12 +177,13 @@ pub(crate) async fn tenant_stats(
     let (from, to) = bounds(&session.view, tenant, &query)?;
     let mut rows =
         session.view.queues.stats_of(&session.view.common, &session.view.calls, tenant, (from, to));
-    rows.retain(|(_, subject, _)| match subject {
+    rows.retain(|(hour, subject, _)| match subject {
         StatsSubject::Queue(name) => {
             session.only_extension().is_none() && session.identity.can_see_queue(name)
         }
         StatsSubject::Agent(number) => {
             session.only_extension().is_none_or(|only| only == number)
+                && session.sees_time(hour.plus_ms(3_600_000))
                 && session.can_see_agent(tenant, number)
         }
     });

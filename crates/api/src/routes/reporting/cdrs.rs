@@ -153,7 +153,7 @@ fn read(
 ) -> Cdrs {
     let query = CdrQuery {
         tenant,
-        since: parse_time("since", conditions.since.as_deref())?,
+        since: parse_time("since", conditions.since.as_deref())?.max(session.sees_since()),
         until: parse_time("until", conditions.until.as_deref())?,
         cursor: page.cursor().map(str::to_owned),
         limit: page.limit()?,
@@ -166,7 +166,9 @@ fn read(
         filter.tenants = Some(all.filter(|id| session.can_see_tenant(*id)).collect());
     }
     let found = api.cluster.archive().search_cdrs(&query, &filter)?;
-    let is_wanted = |cdr: &Cdr| conditions.imported.is_none_or(|wanted| wanted == cdr.is_imported());
+    let is_wanted = |cdr: &Cdr| {
+        session.sees_time(cdr.start) && conditions.imported.is_none_or(|wanted| wanted == cdr.is_imported())
+    };
     let items = found.items.into_iter().filter(is_wanted).map(|cdr| cdr_view(api, session, cdr)).collect();
     Ok(List { items, next_cursor: found.next_cursor })
 }

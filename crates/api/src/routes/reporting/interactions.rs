@@ -174,7 +174,8 @@ fn read(
     let (limit, extension, archive) = (page.limit()?, session.only_extension(), api.cluster.archive());
     let query = HistoryQuery {
         tenant,
-        period: filter.period.clone(),
+        period: session.sees_since().unwrap_or_default().min(filter.period.end).max(filter.period.start)
+            ..filter.period.end,
         candidates: filter.candidates(extension),
         cursor: page.cursor(),
         reads_min: READS_MIN.max(limit),
@@ -192,7 +193,7 @@ fn read(
     let next_cursor = reader.walk(&query, &mut |cdrs| {
         let Some(call) = history.interaction(cdrs) else { return Ok(true) };
         let visible = Visible { call: &call, extension };
-        if active.contains(&call.id) || !filter.matches(visible) {
+        if active.contains(&call.id) || !filter.matches(visible) || !session.sees_time(call.start) {
             return Ok(true);
         }
         let view = visible.view(callback(&reader, tenant, &call)?);
@@ -245,7 +246,7 @@ fn detail(
     let reader = archive.history()?;
     let call = History::new(&session.view, tenant).interaction(reader.cdrs_of(tenant, id)?);
     let extension = session.only_extension();
-    let call = call.filter(|call| Visible { call, extension }.is_shown());
+    let call = call.filter(|call| Visible { call, extension }.is_shown() && session.sees_time(call.start));
     if !reader.has_all_since(call.as_ref().map(|call| call.start).unwrap_or_default()) {
         return Err(not_indexed());
     }

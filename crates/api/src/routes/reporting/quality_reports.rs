@@ -167,12 +167,9 @@ pub(crate) async fn of_call(
     let (tenant, _) = session.tenant(&tenant)?;
     let unknown = || Problem::not_found("the tenant has no CDR of this call");
     let (call, archive) = (id.parse::<CallId>().map_err(|_| unknown())?, api.cluster.archive());
-    let own = session.only_extension().map(str::to_owned);
     let items = blocking(move || {
-        let is_party =
-            |cdr: &Cdr| own.as_ref().is_none_or(|own| *own == cdr.from.number || *own == cdr.to.number);
         let mut cdrs = archive.cdrs_of_call(call)?;
-        cdrs.retain(|cdr| cdr.tenant == tenant && is_party(cdr));
+        cdrs.retain(|cdr| cdr.tenant == tenant && session.sees_cdr(cdr));
         (!cdrs.is_empty()).then(|| published(&archive, &cdrs)).transpose()
     });
     let items = items.await??.ok_or_else(unknown)?;

@@ -29,10 +29,7 @@ impl Search {
     }
 
     pub(super) fn ended_call(&self, cdrs: &[Cdr]) -> Option<SearchResultView> {
-        let cdr = cdrs.iter().find(|cdr| {
-            let is_party = |own: &str| cdr.from.number == own || cdr.to.number == own;
-            self.session.can_see_tenant(cdr.tenant) && self.session.only_extension().is_none_or(is_party)
-        })?;
+        let cdr = cdrs.iter().find(|cdr| self.session.sees_cdr(cdr))?;
         Some(self.call(cdr.tenant, cdr.call.to_string(), (&cdr.from, &cdr.to), "Ended call"))
     }
 

@@ -70,9 +70,6 @@ async fn remove(
     let is_for_operator = session.is_operator();
     let after = ReferenceReport { state: view, is_for_operator }.preview(changes.iter())?;
     let mut warnings = ReferenceReport { state: &after, is_for_operator }.warnings(view, changes.iter());
-    warnings.push(format!(
-        "whoever gets extension {number} next can see its calls and recordings, unless you erase them"
-    ));
     if view.queues.displays_of(tenant).next().is_some() {
         warnings.push(
             "the wallboard's display links keep working; revoke those that the person knows".to_owned(),
