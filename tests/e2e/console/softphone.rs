@@ -168,7 +168,7 @@ fn a_page_that_is_reloaded_after_its_node_was_killed_resumes_its_call() {
 
     // The script of a page that was not open before comes from another node too.
     talk.browser.command(&json!({"do": "follow", "name": "Call handling"}));
-    talk.browser.await_text("Forwarding and follow-me");
+    talk.browser.await_text("Call forwarding");
     talk.browser.click("Hang up");
     let cdrs = eventually(SOON, "the CDR", || {
         Some(talk.demo.cdrs(2, &talk.ben, &talk.ann.number)).filter(|cdrs| !cdrs.is_empty())
