@@ -2,6 +2,7 @@
 
 use crate::support::demo::Demo;
 use crate::support::timing;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -38,6 +39,7 @@ macro_rules! specs {
 
 specs! {
     alerts: "alerts" in start,
+    bulk_change: "bulk-change" in start,
     call_centre: "call-centre" in start,
     call_control: "call-control" in start,
     calls: "calls" in start,
@@ -49,7 +51,6 @@ specs! {
     chat: "chat" in start,
     commerce: "commerce" in start,
     crm: "crm" in start,
-    bulk_change: "bulk-change" in start,
     customers: "customers" in start_with_sample_data,
     dashboard: "dashboard" in start,
     dental_practice: "dental-practice" in start,
@@ -118,9 +119,7 @@ fn all_pages_of_a_tenants_users() {
 fn every_spec_file_is_run() {
     let files = std::fs::read_dir(console().join("tests/tasks")).expect("the folder");
     let names = files.filter_map(|file| file.ok()?.file_name().into_string().ok());
-    let mut found: Vec<String> =
+    let found: BTreeSet<String> =
         names.filter_map(|name| Some(name.strip_suffix(".spec.ts")?.to_owned())).collect();
-    found.retain(|name| name != "pages" && name != "signup");
-    found.sort();
-    assert_eq!(found, SPECS);
+    assert_eq!(found, SPECS.iter().chain(&["pages", "signup"]).map(ToString::to_string).collect());
 }
