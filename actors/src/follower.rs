@@ -129,9 +129,7 @@ impl Actor for Follower {
                     }
                 }
                 for event in events.iter() {
-                    if let EventKind::Stream(news) = &event.kind {
-                        crate::media::streams::sync(&handles.calls, news.call.id);
-                    }
+                    crate::media::streams::follow(&handles.calls, &view, &event.kind);
                     if let EventKind::RegistrationRemoved(binding, UnbindReason::Removed) = &event.kind {
                         check_sync::on_binding_removed(&handles.client, &view, binding);
                     }

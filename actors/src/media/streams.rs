@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tandem_integrations::streams::Wire;
-use tandem_media::external::StreamLink;
+use tandem_media::external::{StreamLink, StreamMedia};
 use tandem_media::plan::MediaPlan;
-use tandem_state::CallId;
+use tandem_state::recordings::is_confidential;
+use tandem_state::{CallId, EventKind, State};
 use tandem_switching::call::Input;
 use tokio::sync::{mpsc, oneshot};
 
@@ -23,7 +24,7 @@ const DIGITS_MAX: usize = 32;
 pub(crate) struct CallStreams(Mutex<Option<BTreeMap<u32, Connected>>>);
 
 struct Connected {
-    link: StreamLink,
+    wire: Arc<Wire>,
     digits: mpsc::Sender<char>,
     /// Dropping this stops the task.
     _running: oneshot::Sender<()>,
@@ -38,14 +39,19 @@ impl Default for CallStreams {
 impl CallStreams {
     /// Puts the streams into a media plan. The newest bot is the one that the caller hears.
     pub(crate) fn attach_to(&self, plan: &mut MediaPlan) {
-        let links: Vec<StreamLink> =
-            self.lock().iter().flat_map(BTreeMap::values).rev().map(|one| one.link.clone()).collect();
+        let links: Vec<StreamLink> = self
+            .lock()
+            .iter()
+            .flat_map(BTreeMap::values)
+            .rev()
+            .map(|one| StreamLink(one.wire.clone()))
+            .collect();
         plan.attach_streams(&links);
     }
 
     /// Passes the caller's DTMF to the bot. Listeners get none, because it may be a PIN.
     pub(crate) fn send_digit(&self, digit: char) {
-        for bot in self.lock().iter().flat_map(BTreeMap::values).filter(|one| one.link.0.is_duplex()) {
+        for bot in self.lock().iter().flat_map(BTreeMap::values).filter(|one| one.wire.is_duplex()) {
             // A bot that is this far behind fails soon.
             let _ = bot.digits.try_send(digit);
         }
@@ -61,6 +67,19 @@ impl CallStreams {
     }
 }
 
+/// Updates the streams that an event concerns. One call records for all that are linked to it.
+pub(crate) fn follow(calls: &Arc<Calls>, view: &State, event: &EventKind) {
+    match event {
+        EventKind::Stream(news) => sync(calls, news.call.id),
+        EventKind::Recording(news) => {
+            if let Some(recorder) = view.calls.active().get(&news.call.id) {
+                view.calls.conversation(recorder).calls().iter().for_each(|call| sync(calls, call.id));
+            }
+        }
+        _ => {}
+    }
+}
+
 /// Starts and stops the tasks of a call's streams to match the replicated state.
 pub(crate) fn sync(calls: &Arc<Calls>, id: CallId) {
     let Some(member) = calls.registry.get(&id) else { return };
@@ -70,6 +89,8 @@ pub(crate) fn sync(calls: &Arc<Calls>, id: CallId) {
     if call.is_some_and(|call| call.owner != calls.node.id) {
         return;
     }
+    let is_confidential = call.is_some_and(is_confidential);
+    connected.values().for_each(|one| one.wire.set_confidential(is_confidential));
     let wanted = || view.streams.streams_of(id).filter(|(_, stream)| stream.is_running());
     if wanted().map(|(key, _)| key.number).eq(connected.keys().copied()) {
         return;
@@ -78,6 +99,7 @@ pub(crate) fn sync(calls: &Arc<Calls>, id: CallId) {
     for ((key, stream), call) in wanted().filter_map(|row| Some((row, call?))) {
         connected.entry(key.number).or_insert_with(|| {
             let wire = Arc::new(Wire::new(&stream.settings));
+            wire.set_confidential(is_confidential);
             let ((digits, received), (_running, stopped)) = (mpsc::channel(DIGITS_MAX), oneshot::channel());
             let (calls, slot) = (Arc::clone(calls), Arc::clone(&member.slot));
             let task = StreamTask {
@@ -90,7 +112,7 @@ pub(crate) fn sync(calls: &Arc<Calls>, id: CallId) {
             };
             let opening = task.opening(&view, call);
             tokio::spawn(task.run(opening, Arc::clone(&wire), received, stopped));
-            Connected { link: StreamLink(wire), digits, _running }
+            Connected { wire, digits, _running }
         });
     }
     member.slot.answer(Input::Streamed(!connected.is_empty()));

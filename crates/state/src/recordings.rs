@@ -13,6 +13,7 @@ use crate::ids::{CallId, TenantId};
 use crate::privacy::Person;
 use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
+pub use pause::is_confidential;
 pub use status::RecordingStatus;
 
 subject_tables! {

@@ -47,6 +47,41 @@ fn a_bot_talks_transfers_and_hangs_up_and_a_listener_hears_both_parties() {
     fork_from_a_flow(&demo, &bot, &mut desk);
 }
 
+#[test]
+fn a_listener_gets_silence_while_the_recording_is_paused() {
+    let demo = Demo::start();
+    let (bot, mut desk) = (Bot::start(&demo), Phone::registered(&demo, &demo.account(), 1));
+    configure(&demo, &bot.url, &desk.account.number);
+    demo.apply(&json!({"tenants": [{"name": "acme", "recording": {},
+        "extensions": [{"number": desk.account.number, "record": "always"}]}]}));
+    demo.await_applied();
+    let (_caller, agent) = (FlowCall::begin(&demo, "700"), bot.next_session());
+    let call = format!("/v1/tenants/acme/calls/{}", agent.first("start")["callSid"].as_str().expect("an ID"));
+    agent.send(&json!({"event": "transfer", "transfer": {"to": desk.account.number}}));
+    let mut taken = desk.incoming();
+    desk.answer(&mut taken, 200, "OK");
+    let voice = Voice::start(&desk, &taken.invite, 0x23);
+    voice.await_hearing(FlowCall::OCTET);
+    agent.first("stop");
+    let send = |method, path, body: Value| {
+        let reply = demo.request(2, method, &format!("{call}/{path}"), &body.to_string());
+        assert!(matches!(reply, Ok((200 | 201, _))), "{reply:?}");
+    };
+    send("POST", "streams", json!({"url": bot.url}));
+    let listener = bot.next_session();
+    let hears = |octets: [u8; 2]| {
+        listener.forget();
+        listener.await_audio("inbound", |frame| frame == [octets[0]; 160]);
+        listener.await_audio("outbound", |frame| frame == [octets[1]; 160]);
+    };
+    let talk = [FlowCall::OCTET, 0x23];
+    hears(talk);
+    for (recording, octets) in [(false, [0xff; 2]), (true, talk)] {
+        send("PUT", "recording", json!({"recording": recording}));
+        hears(octets);
+    }
+}
+
 fn conversation_with_transfer(demo: &Demo, bot: &Bot, desk: &mut Phone) {
     let (mut caller, session) = (FlowCall::begin(demo, "700"), bot.next_session());
     let id = check_start(&session, bot, &caller);

@@ -110,6 +110,11 @@ impl Session {
         self.outgoing.send(Message::text(text)).expect("the stream is open");
     }
 
+    /// Drops the messages that have arrived so far.
+    pub fn forget(&self) {
+        self.received.lock().expect("not poisoned").clear();
+    }
+
     /// Sends this many frames of one mu-law octet.
     pub fn say(&self, octet: u8, frames: usize) {
         self.send(

@@ -1,5 +1,7 @@
 //! The queues between a media worker and a stream's task.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use crossbeam_queue::ArrayQueue;
 use tandem_callflow::{Stream, StreamFormat, StreamTracks};
 use tandem_media::band::Band;
@@ -20,6 +22,7 @@ pub struct Wire {
     pub(super) format: StreamFormat,
     pub(super) tracks: StreamTracks,
     is_duplex: bool,
+    is_muted: AtomicBool,
     pub(super) upstream: ArrayQueue<(Direction, Frame)>,
     pub(super) downstream: ArrayQueue<Frame>,
     /// Signals a new frame in `upstream`.
@@ -32,10 +35,16 @@ impl Wire {
             format: settings.format.unwrap_or_default(),
             tracks: settings.sent_tracks(),
             is_duplex: !settings.listen_only,
+            is_muted: AtomicBool::new(false),
             upstream: ArrayQueue::new(UPSTREAM_FRAMES),
             downstream: ArrayQueue::new(DOWNSTREAM_FRAMES),
             arrival: Notify::new(),
         }
+    }
+
+    /// A listener gets silence while the call is confidential. A bot is a party to the call, and keeps its audio.
+    pub fn set_confidential(&self, is_confidential: bool) {
+        self.is_muted.store(is_confidential && !self.is_duplex, Ordering::Relaxed);
     }
 
     /// The samples in 20 ms.
@@ -66,7 +75,9 @@ impl StreamMedia for Wire {
         );
         if !is_unwanted {
             let mut frame: Frame = [0; 320];
-            frame.iter_mut().zip(samples).for_each(|(to, from)| *to = *from);
+            if !self.is_muted.load(Ordering::Relaxed) {
+                frame.iter_mut().zip(samples).for_each(|(to, from)| *to = *from);
+            }
             self.upstream.force_push((direction, frame));
             self.arrival.notify_one();
         }

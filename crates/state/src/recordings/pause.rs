@@ -67,3 +67,10 @@ fn has_outside_caller(state: &State, call: &Call) -> bool {
         leg.direction == LegDirection::In && !leg.is_transfer_link() && !is_extension
     })
 }
+
+/// Whether a pause interrupts a recording that a setting requires. Somebody then wants no copy of what is said.
+pub fn is_confidential(call: &Call) -> bool {
+    call.recording
+        .as_ref()
+        .is_some_and(|status| status.is_suspended || (status.rule.is_some() && is_paused(call)))
+}
