@@ -116,6 +116,7 @@ pub(super) struct Service {
     /// Each DID, and whether it was sold with a price.
     pub(super) dids: Vec<(String, bool)>,
     pub(super) extensions: u32,
+    pub(super) is_terminated: bool,
 }
 
 /// An account as Tandem shows it.

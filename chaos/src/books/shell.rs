@@ -198,6 +198,7 @@ impl Shell {
             plans: terms.map(|terms| terms.plans.clone()).unwrap_or_default(),
             addons: self.state.all_of::<Addon>(tenant).map(|addon| addon.product.clone()).collect(),
             dids: dids.collect(),
+            is_terminated: self.state.commerce.customer(tenant).standing() == Standing::Terminated,
             extensions: self.state.all_of::<Extension>(tenant).count().try_into().unwrap_or(u32::MAX),
         }
     }

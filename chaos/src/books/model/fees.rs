@@ -202,7 +202,8 @@ impl Model {
         let invoicing = invoicing.filter(|invoicing| !is_resold && !invoicing.issuer.is_empty());
         if let Some((per, price)) = invoicing.and_then(|invoicing| invoicing.surcharge.as_ref()) {
             let dids = u32::try_from(service.dids.len()).unwrap_or(0);
-            let extensions = if dids == 0 && service.plans.is_empty() { 0 } else { service.extensions };
+            let has_left = service.is_terminated && dids == 0 && service.plans.is_empty();
+            let extensions = if has_left { 0 } else { service.extensions };
             items.push(("Surcharge", "", if per == "number" { dids } else { extensions }, *price));
         }
         let billed = items.into_iter().filter(|(.., quantity, price)| *quantity > 0 && *price > 0);

@@ -128,6 +128,6 @@ pub(super) fn move_back(state: &mut State, bounds: &PeriodBounds) {
     account.books.since = ClusterTime(0);
     account.subscriptions.retain(|one| one.until.is_none());
     account.subscriptions.iter_mut().for_each(|one| one.since = now);
-    state.billing.close_meters(&state.common, bounds.tenant, now);
+    state.billing.close_meters(&state.common, &state.commerce, bounds.tenant, now);
     skip_billed_part(state, bounds.tenant);
 }

@@ -94,7 +94,7 @@ impl State {
             }
             account.month.roll_over(confirmed, *month_ends);
             if ends <= confirmed && begun > ClusterTime(0) {
-                self.billing.close_month(&self.common, *tenant, begun, ends);
+                self.billing.close_month(&self.common, &self.commerce, *tenant, begun, ends);
             }
             if ends <= confirmed {
                 super::calendar::note_opened(self, bounds, ends);

@@ -63,6 +63,8 @@ crate::before_version! { 6:
     pub(crate) fn ignores_payees;
     /// All calls are one kind of charge.
     pub(super) fn predates_kinds_of_calls;
+    /// A tenant without a plan or a DID pays no surcharge for its extensions, as if it were terminated.
+    pub(crate) fn infers_termination;
 }
 
 /// Before 6, an account cannot open with more debt than its credit limit, as an exported one may have.

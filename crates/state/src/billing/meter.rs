@@ -7,6 +7,7 @@ use tandem_encoding::Record;
 
 use crate::billing::money::Money;
 use crate::billing::{Billing, ChargeKind, ClosedMonth, SurchargeUnit, legacy};
+use crate::commerce::{Commerce, Standing};
 use crate::config::{Addon, Common, Extension, Number, Plan, Product};
 use crate::ids::{ClusterTime, TenantId};
 
@@ -155,13 +156,13 @@ impl Billing {
     }
 
     /// Starts, changes and stops the meters of a tenant, and its reseller's for it, to match its configuration.
-    pub(crate) fn sync_meters(&mut self, common: &Common, tenant: TenantId) {
+    pub(crate) fn sync_meters(&mut self, common: &Common, commerce: &Commerce, tenant: TenantId) {
         for payer in std::iter::once(tenant).chain(common.reseller(tenant)) {
             self.set_meters(
                 common,
                 payer,
                 tenant,
-                Some(billable_items(common, payer, tenant, MoreLines::default())),
+                Some(billable_items(common, commerce, payer, tenant, MoreLines::default())),
                 common.time,
             );
         }
@@ -178,7 +179,13 @@ impl Billing {
     }
 
     /// Returns the fees of the month that ended at `until`, and restarts the meters at the current prices.
-    pub(crate) fn close_meters(&mut self, common: &Common, payer: TenantId, until: ClusterTime) -> Vec<Fee> {
+    pub(crate) fn close_meters(
+        &mut self,
+        common: &Common,
+        commerce: &Commerce,
+        payer: TenantId,
+        until: ClusterTime,
+    ) -> Vec<Fee> {
         let fees = self.fees_until(payer, until);
         self.remove_meters(payer);
         let name = common.tenant_name(payer);
@@ -189,7 +196,7 @@ impl Billing {
                 common,
                 payer,
                 user,
-                Some(billable_items(common, payer, user, MoreLines::default())),
+                Some(billable_items(common, commerce, payer, user, MoreLines::default())),
                 begins.max(until),
             );
         }
@@ -306,9 +313,15 @@ impl FeeKind {
 
 impl Billing {
     /// The fees of a whole month of all that a tenant has, at today's prices and with tax.
-    pub(crate) fn monthly_total(&self, common: &Common, tenant: TenantId, more: MoreLines) -> Money {
+    pub(crate) fn monthly_total(
+        &self,
+        common: &Common,
+        commerce: &Commerce,
+        tenant: TenantId,
+        more: MoreLines,
+    ) -> Money {
         let plans = common.plans_of(tenant).map(|plan| (ChargeKind::Plan, common.plan_price(tenant, plan).0));
-        let items = billable_items(common, tenant, tenant, more).into_iter();
+        let items = billable_items(common, commerce, tenant, tenant, more).into_iter();
         let items = items
             .map(|(item, (units, each))| (item.kind.product(), Money(each.0.saturating_mul(units.into()))));
         plans.chain(items).map(|(kind, fee)| self.with_added_tax(tenant, kind, fee)).sum()
@@ -316,7 +329,13 @@ impl Billing {
 }
 
 /// The items that `user` has now, at the prices of `payer`.
-fn billable_items(common: &Common, payer: TenantId, user: TenantId, more: MoreLines) -> Billable {
+fn billable_items(
+    common: &Common,
+    commerce: &Commerce,
+    payer: TenantId,
+    user: TenantId,
+    more: MoreLines,
+) -> Billable {
     let mut items = Billable::new();
     let active = common.tenant(user).filter(|tenant| !tenant.is_staged());
     let Some(terms) = active.and_then(|tenant| tenant.account.as_deref()) else {
@@ -356,13 +375,15 @@ fn billable_items(common: &Common, payer: TenantId, user: TenantId, more: MoreLi
     }
     let surcharges =
         terms.invoices.iter().filter(|_| payer == user).flat_map(|one| one.surcharges.iter().flatten());
+    let is_terminated =
+        || legacy::infers_termination(common) || commerce.customer(user).standing() == Standing::Terminated;
     for surcharge in surcharges {
         let dids =
             common.all_of::<Number>(user).filter(|did| did.number.starts_with('+')).count() + more.dids;
         let lines = match surcharge.per {
             SurchargeUnit::Number => u32::try_from(dids).unwrap_or(u32::MAX),
             // A terminated tenant keeps its extensions.
-            SurchargeUnit::Extension if dids == 0 && terms.plans.is_empty() => 0,
+            SurchargeUnit::Extension if dids == 0 && terms.plans.is_empty() && is_terminated() => 0,
             SurchargeUnit::Extension => extensions(),
         };
         add(FeeKind::Surcharge, &surcharge.name, "", lines, surcharge.monthly);

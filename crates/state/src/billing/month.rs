@@ -127,6 +127,7 @@ impl Billing {
     pub(crate) fn close_month(
         &mut self,
         common: &Common,
+        commerce: &Commerce,
         tenant: TenantId,
         from: ClusterTime,
         until: ClusterTime,
@@ -140,7 +141,7 @@ impl Billing {
                 ..one.clone()
             })
             .collect();
-        let fees = self.close_meters(common, tenant, until);
+        let fees = self.close_meters(common, commerce, tenant, until);
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
         (account.subscriptions, account.free_s, account.plan_start) = (continuing, 0, None);
         // A plan that starts with the next month gets no line in this one.

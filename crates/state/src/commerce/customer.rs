@@ -254,10 +254,16 @@ pub(crate) fn set_standing(
     if standing == Standing::Terminated {
         end_subscriptions(state, step, tenant)?;
     }
+    let was_terminated = state.commerce.customer(tenant).standing() == Standing::Terminated;
     let hold = Hold { standing, reason: reason.to_owned(), since: step.now, by_operator };
     state.commerce.update_customer(step, tenant, |customer| {
         customer.hold = (standing != Standing::Active).then_some(hold)
     });
+    if was_terminated != (standing == Standing::Terminated)
+        && !crate::billing::legacy::infers_termination(state)
+    {
+        state.billing.sync_meters(&state.common, &state.commerce, tenant);
+    }
     Ok(())
 }
 

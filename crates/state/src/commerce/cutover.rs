@@ -122,7 +122,7 @@ fn set_staged(
 pub(crate) fn follow(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
     state.billing.start_books(&state.common, tenant);
     state.billing.sync_plan_subscriptions(&state.common, step, tenant);
-    state.billing.sync_meters(&state.common, tenant);
+    state.billing.sync_meters(&state.common, &state.commerce, tenant);
     step.event(Some(tenant), EventKind::TenantChanged(state.tenant_name(tenant)));
 }
 

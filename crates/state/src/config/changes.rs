@@ -112,7 +112,7 @@ impl State {
             claims.note(change);
         }
         claims.check(&self.common)?;
-        billed.into_iter().for_each(|tenant| self.billing.sync_meters(&self.common, tenant));
+        billed.into_iter().for_each(|tenant| self.billing.sync_meters(&self.common, &self.commerce, tenant));
         let mut notified = std::collections::BTreeSet::new();
         for id in touched {
             self.distribute_calls(step, id);

@@ -59,9 +59,14 @@ impl Quote {
             ));
         }
         let more = MoreLines { extensions: request.extensions, dids };
-        quote.monthly_before = state.billing.monthly_total(&state.common, tenant, MoreLines::default());
-        quote.monthly_after =
-            quote.monthly_after.plus(after.billing.monthly_total(&after.common, tenant, more));
+        quote.monthly_before =
+            state.billing.monthly_total(&state.common, &state.commerce, tenant, MoreLines::default());
+        quote.monthly_after = quote.monthly_after.plus(after.billing.monthly_total(
+            &after.common,
+            &after.commerce,
+            tenant,
+            more,
+        ));
         Ok(quote)
     }
 

@@ -132,6 +132,30 @@ fn payment_does_not_lift_a_suspension_by_staff_and_termination_ends_all_fees() {
 }
 
 #[test]
+fn extensions_have_their_surcharge_without_a_plan_or_a_did_until_the_termination() {
+    for (version, expected) in [(5, [false; 3]), (6, [true, false, true])] {
+        let mut shop = Shop::open();
+        shop.state.common.apply_version = version;
+        let mut acme = shop.state.tenant(ACME).unwrap().clone();
+        let fee = json!({"name": "E911", "monthly": "1.50", "per": "extension"});
+        acme.account.as_mut().unwrap().invoices =
+            serde_json::from_value(json!({"issuer": "us", "surcharges": [fee]})).unwrap();
+        let issuer =
+            crate::config::Issuer { name: "us".into(), address: vec!["We".into()], ..Default::default() };
+        shop.run(configure(vec![ConfigChange::put("", issuer), ConfigChange::tenant(acme)])).unwrap();
+        let is_metered = [Standing::Suspended, Standing::Terminated, Standing::Active].map(|standing| {
+            shop.act(ACME, TenantAction::SetStanding { standing, reason: String::new(), by_operator: true })
+                .unwrap();
+            shop.state
+                .billing
+                .meters_of(ACME)
+                .any(|((.., item), meter)| item.name == "E911" && meter.quantity > 0)
+        });
+        assert_eq!(is_metered, expected);
+    }
+}
+
+#[test]
 fn credit_notes_reduce_an_invoice_up_to_its_total() {
     let (mut shop, invoice) = in_debt();
     let mut credit = |amount| {
