@@ -10,6 +10,11 @@ use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
+crate::before_version! { 6:
+    /// A tenant's oldest payment makes room for a new one, even if it was paid.
+    pub(super) fn drops_paid_payments;
+}
+
 crate::before_version! { 4:
     /// Undoing an order refunds even the fees that were credited in full.
     pub(super) fn refunds_credited_fees;

@@ -137,8 +137,16 @@ impl Commerce {
         Ok(gateway.name)
     }
 
-    fn remove_old_payments(&mut self, outbox: &Outbox, tenant: TenantId) {
-        let is_done = |old: &Payment| !outbox.has_work(&Work::Payment(tenant, old.id));
+    /// A paid one stays until it is sealed, because a refund or a dispute may follow. Today's count for the daily limit.
+    fn remove_old_payments(&mut self, common: &Common, outbox: &Outbox, tenant: TenantId) {
+        let is_void = |old: &Payment| {
+            let is_unpaid = matches!(old.state, PaymentState::Failed | PaymentState::Cancelled);
+            (is_unpaid || old.request.amount.is_zero()) && common.time.since_ms(old.created) >= DAY_MS
+        };
+        let is_done = |old: &Payment| {
+            (legacy::drops_paid_payments(common) || is_void(old))
+                && !outbox.has_work(&Work::Payment(tenant, old.id))
+        };
         if let Some(old) = make_room(&mut self.payments, tenant, is_done) {
             self.payment_references.remove(&old.session);
             self.payment_references.remove(&old.intent);
@@ -227,7 +235,7 @@ pub(super) fn create_payment(
     } else {
         state.commerce.prepare_card_payment(&state.common, step, tenant, &mut request)?
     };
-    state.commerce.remove_old_payments(&state.outbox, tenant);
+    state.commerce.remove_old_payments(&state.common, &state.outbox, tenant);
     let id = state.commerce.next_commerce_id(&state.common);
     let [session, checkout_url, intent, failure, saved_card] = Default::default();
     let payment = Payment {

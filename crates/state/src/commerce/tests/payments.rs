@@ -190,3 +190,25 @@ fn a_collection_is_raised_to_the_gateways_minimum_and_step() {
     assert!(gateway.check_amount(&shop.state.common, "amount", money("12.341"), "KWD").is_err());
     assert!(shop.act(ACME, pay(PaymentMethod::Checkout, "0.29")).is_err());
 }
+
+#[test]
+fn a_full_list_of_payments_loses_only_those_that_moved_no_money() {
+    for (version, keeps_paid) in [(5, false), (6, true)] {
+        let mut shop = Shop::open();
+        shop.state.common.apply_version = version;
+        let first = shop.act(ACME, pay(PaymentMethod::BankTransfer, "5")).unwrap();
+        let paid = shop.state.commerce.payment(ACME, first).unwrap().clone();
+        for id in (first + 1..).take(crate::bounds::RECORDS_KEPT - 1) {
+            shop.state
+                .commerce
+                .payments
+                .insert((ACME, id), Payment { id, state: PaymentState::Failed, ..paid.clone() }.into());
+        }
+        shop.wait(2 * DAY_MS);
+        shop.act(ACME, pay(PaymentMethod::BankTransfer, "5")).unwrap();
+        assert_eq!(
+            [first, first + 1].map(|id| shop.state.commerce.payment(ACME, id).is_some()),
+            [keeps_paid, !keeps_paid]
+        );
+    }
+}
