@@ -89,7 +89,7 @@ fn describe(data: &PersonalDataView) -> String {
         ("recordings", data.recordings.to_string(), "delete, with transcripts"),
         ("contacts", data.contacts.to_string(), "delete"),
         ("scheduled calls", data.scheduled_calls.to_string(), "delete"),
-        ("SMS opt-outs", data.sms_opt_outs.to_string(), "delete; the number can get SMS again"),
+        ("SMS opt-outs", data.sms_opt_outs.to_string(), "keep, so that the number gets no SMS"),
     ];
     let rows = rows.into_iter().map(|(what, count, effect)| [what.to_owned(), count, effect.to_owned()]);
     let mut text = format!("number: {}\n", data.number);

@@ -24,7 +24,7 @@ function rowsOf(data: PersonalData) {
     stored(t("Recordings"), data.recordings, t("Deleted, with transcripts")),
     stored(t("Contacts"), data.contacts),
     stored(t("Scheduled calls"), data.scheduled_calls),
-    stored(t("SMS opt-outs"), data.sms_opt_outs, t("Deleted; the number can get SMS again")),
+    stored(t("SMS opt-outs"), data.sms_opt_outs, t("Kept, so that the number gets no SMS")),
     stored(t("Console users"), data.users.length),
     stored(t("Extension"), Number(data.is_extension), t("Stays in service, without its name and personal settings")),
     stored(t("Extensions in the trash"), data.deleted_extensions, t("Name and personal settings removed")),

@@ -56,8 +56,8 @@ pub struct PersonalDataView {
     #[serde(default)]
     #[schema(required = true)]
     pub deleted_extensions: u64,
-    /// SMS opt-outs. Entries of the opt-out list. An erasure deletes them, so the tenant can send SMS to the number
-    /// again. Example: `0`.
+    /// SMS opt-outs. Entries of the opt-out list. An erasure keeps them, so that the number gets no further SMS.
+    /// Example: `0`.
     #[serde(default)]
     #[schema(required = true)]
     pub sms_opt_outs: u64,

@@ -28,6 +28,7 @@ pub struct Holdings<'a> {
     pub scheduled_calls: Vec<&'a ScheduledCall>,
     /// The instant messages that wait for a phone.
     pub texts: Vec<&'a InstantMessage>,
+    /// These stay, because the person still wants no SMS.
     pub sms_opt_outs: Vec<&'a SmsOptOut>,
 }
 
@@ -74,7 +75,6 @@ impl Holdings<'_> {
         changes.extend(removals(tenant, &self.messages).chain(removals(tenant, &self.recordings)));
         changes.extend(removals(tenant, &self.greetings));
         changes.extend(removals(tenant, &self.scheduled_calls).chain(removals(tenant, &self.texts)));
-        changes.extend(removals(tenant, &self.sms_opt_outs));
         changes
     }
 }
@@ -172,6 +172,9 @@ pub(super) fn remove_holdings(
     let addresses = Addresses::of(&before.common, &before.trash, person);
     let mut changes = addresses.changes(&before.common, person);
     changes.extend(holdings.changes(&person.tenant_name));
+    if legacy::lifts_opt_outs(state) {
+        changes.extend(removals(&person.tenant_name, &holdings.sms_opt_outs));
+    }
     if let Err(refusal) = state.change_all(step, changes.iter()) {
         *state = before.clone();
         step.effects.clear();

@@ -6,3 +6,8 @@ crate::before_version! { 5:
     /// A person's data does not include numbers dialled within feature codes.
     pub(super) fn ignores_feature_codes;
 }
+
+crate::before_version! { 6:
+    /// An erasure deletes the person's SMS opt-out.
+    pub(super) fn lifts_opt_outs;
+}

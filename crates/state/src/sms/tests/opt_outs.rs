@@ -97,11 +97,14 @@ fn a_full_list_stops_the_tenants_messages_and_still_takes_a_stop() {
 }
 
 #[test]
-fn an_erasure_removes_the_entry() {
-    let mut world = World::new();
-    world.put::<SmsOptOut>("acme", json!({"number": MOBILE}));
-    world.run(PrivacyAction::Erase(ACME, MOBILE.into())).unwrap();
-    assert!(world.opted_out().is_empty());
+fn an_erasure_keeps_the_entry() {
+    for (version, left) in [(5, 0), (6, 1)] {
+        let mut world = World::new();
+        world.state.common.apply_version = version;
+        world.put::<SmsOptOut>("acme", json!({"number": MOBILE}));
+        world.run(PrivacyAction::Erase(ACME, MOBILE.into())).unwrap();
+        assert_eq!(world.opted_out().len(), left);
+    }
 }
 
 #[test]
