@@ -6,3 +6,8 @@ crate::before_version! { 5:
     /// A node may not take copies of recorded names.
     pub fn predates_name_copies;
 }
+
+crate::before_version! { 6:
+    /// The other party of a click-to-call is cut off when the last extension leaves.
+    pub(super) fn ends_click_to_calls;
+}

@@ -9,8 +9,8 @@ use crate::apply::ApplyStep;
 use crate::bounds::invalid;
 use crate::calls::lifecycle::call_info;
 use crate::calls::{Call, Calls, StepKind};
-use crate::conferences::{ConferenceChange, Conferences, ParticipantRecord};
-use crate::config::{Common, Conference};
+use crate::conferences::{ConferenceChange, Conferences, ParticipantRecord, legacy};
+use crate::config::{Common, Conference, ScheduledCall, ScheduledTarget};
 use crate::event::{ConferenceEvent, ConferenceEventKind, EventKind};
 use crate::ids::*;
 use crate::nodes::Nodes;
@@ -172,7 +172,7 @@ impl Conferences {
         let is_over = pages && !participant.muted;
         // PSTN legs that Tandem originated cost money, so they end when the tenant's last extension leaves.
         let is_left_alone = !others().any(|(other, _)| is_own(other));
-        let must_leave = |other: &Call| is_over || is_left_alone && !other.scheduled_call.is_empty();
+        let must_leave = |other: &Call| is_over || is_left_alone && is_originated(common, other);
         others().filter(|(other, _)| must_leave(other)).for_each(|(other, _)| {
             emit_conference_event(step, other, &participant.room, ConferenceEventKind::Over);
         });
@@ -262,6 +262,16 @@ fn update_participant(state: &mut State, id: CallId, change: impl Fn(&mut Partic
 fn emit_conference_event(step: &mut ApplyStep<'_>, call: &Call, room: &str, kind: ConferenceEventKind) {
     let event = ConferenceEvent { call: call_info(call), room: room.to_owned(), kind };
     step.event(Some(call.tenant), EventKind::Conference(Box::new(event)));
+}
+
+/// Whether Tandem has called the participant. The other party of a user's click-to-call counts as dialled by that user.
+fn is_originated(common: &Common, call: &Call) -> bool {
+    let is_users = |one: &ScheduledCall| {
+        matches!(one.to, ScheduledTarget::Number(_)) && common.extension(call.tenant, &one.calls).is_some()
+    };
+    !call.scheduled_call.is_empty()
+        && (legacy::ends_click_to_calls(common)
+            || !common.find::<ScheduledCall>(call.tenant, &call.scheduled_call).is_some_and(is_users))
 }
 
 #[cfg(test)]

@@ -128,3 +128,25 @@ fn a_room_with_participants_cannot_be_deleted_from_version_5() {
     run(&mut state, propose(1, 62, end_call(1, CallChange::default())));
     assert!(run(&mut state, delete(63)).outcomes[0].is_ok());
 }
+
+#[test]
+fn the_other_party_of_a_click_to_call_stays_when_the_last_extension_leaves() {
+    const OUTSIDE: &str = "+442079460000";
+    for (version, [calls, to], stays) in
+        [(5, ["101", OUTSIDE], false), (6, ["101", OUTSIDE], true), (6, [OUTSIDE, "800"], false)]
+    {
+        let mut state = acme();
+        state.common.apply_version = version;
+        run(&mut state, propose(1, 61, join(1, 1, false)));
+        run(&mut state, propose(1, 62, join(2, 1, false)));
+        let click = serde_json::json!({"id": "crm", "by": "101", "calls": calls, "to": {"number": to}});
+        state
+            .common
+            .put_resource(TenantId(1), serde_json::from_value::<config::ScheduledCall>(click).unwrap());
+        let call = state.calls.active().get(&CallId(2)).cloned().unwrap();
+        let from = Party { number: OUTSIDE.into(), name: String::new() };
+        state.put_call(Call { from, scheduled_call: "crm".into(), ..call });
+        let events = conference_events(&run(&mut state, propose(1, 63, end_call(1, CallChange::default()))));
+        assert_eq!(events.contains(&(2, ConferenceEventKind::Over)), !stays, "{version} {calls}");
+    }
+}
