@@ -847,7 +847,7 @@ const ACTORS: &[Metric] = &[
          `backup-checks`, `backups`, `billing-periods`, `calendars`, \
          `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `certificates`, `crm-logging`, \
          `emergency-addresses`, `erasure-retention`, `invitations`, \
-         `invoices`, `mail`, `night-modes`, `notices`, `object-stores`, `transcripts`, `webhooks`, \
+         `invoices`, `mail`, `mobile-hours`, `night-modes`, `notices`, `object-stores`, `transcripts`, `webhooks`, \
          `number-suppliers`, `payments`, `port-outs`, `redeliveries`, `redirect-services` or `sms`; \
          `result` is `ok` or `error`.",
     )

@@ -23,6 +23,7 @@ mod invitations;
 mod invoice_backfill;
 mod invoices;
 mod mail;
+mod mobile_hours;
 mod moves;
 mod night_modes;
 mod notices;
@@ -106,6 +107,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, certificates::Orders::new(egress)),
         Service::of(cluster, certificates::Advice(egress.clone())),
         Service::of(cluster, moves::Moves::new(egress)),
+        Service::of(cluster, mobile_hours::MobileHours(cluster.clone())),
         Service::of(cluster, night_modes::NightModeEnds(cluster.clone())),
         Service::of(cluster, queue_reports::QueueReports(egress.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),

@@ -8,6 +8,7 @@ pub(crate) mod legacy;
 pub mod log;
 pub(crate) mod members;
 mod misses;
+pub mod mobiles;
 mod old_system;
 pub(crate) mod queue;
 pub(crate) mod statistics;

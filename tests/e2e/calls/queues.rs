@@ -287,3 +287,15 @@ fn a_calls_outcome_score_and_mailed_report_survive_its_node() {
     let mail = eventually(Duration::from_secs(30), "the report", || server.mails().pop());
     assert!(header(&mail, "From").contains("phones@acme.example") && mail.contains("agents.csv"), "{mail}");
 }
+
+#[test]
+fn an_agent_without_a_phone_is_available_during_the_hours_of_the_mobile() {
+    let (demo, [_, _, agent, _]) = queue_demo(&json!({}));
+    let other_day =
+        (jiff::Timestamp::now() + jiff::SignedDuration::from_hours(72)).strftime("%a").to_string();
+    for (days, state) in [("Mon-Sun", "idle"), (&other_day, "away")] {
+        demo.apply(&json!({"tenants": [{"name": "acme", "extensions": [{"number": agent.number,
+            "mobile": "+447700900101", "ring_mobile": true, "mobile_hours": [format!("{days} 00:00-24:00")]}]}]}));
+        eventually(2 * SOON, state, || (wallboard(&demo, 2).1 == [state, "away"]).then_some(()));
+    }
+}

@@ -152,6 +152,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         "billing-periods",
         "account-reviews",
         "night-modes",
+        "mobile-hours",
         "certificates",
         "acme-certificates",
         "acme-challenges",

@@ -46,6 +46,9 @@ pub enum QueueAction {
     /// Archives a history that no queue of this cluster has seen, such as the demo's.
     #[n(7)]
     Archive(#[n(1)] Vec<QueueRecord>),
+    /// The hours of this agent's mobile have begun (`true`) or ended.
+    #[n(8)]
+    MobileHours(#[n(1)] String, #[n(2)] bool),
 }
 
 /// An agent's login to one queue, or logout from it.
@@ -79,6 +82,9 @@ impl QueueAction {
             QueueAction::Mailed(user, until) => queues.note_mailed((tenant, user), *until),
             QueueAction::SetDisplay(id, link) => {
                 queues.set_display(common, step, (tenant, id), link.as_ref())?
+            }
+            QueueAction::MobileHours(agent, is_in) => {
+                super::mobiles::set_in_hours(state, step, (tenant, agent), *is_in)
             }
             QueueAction::Archive(records) => {
                 let own = records.iter().map(|record| Box::new(QueueRecord { tenant, ..record.clone() }));

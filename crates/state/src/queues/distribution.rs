@@ -523,15 +523,14 @@ impl Common {
     }
 }
 
-/// Since when an agent has had a phone. A mobile with hours does not count, because `apply` knows no time zones.
+/// Since when an agent has had a phone.
 pub(super) fn reachable_since(state: &State, tenant: TenantId, number: &str) -> Option<ClusterTime> {
-    let has_mobile = || {
-        state.extension(tenant, number).is_some_and(|own| own.rings_mobile() && own.mobile_hours.is_none())
-    };
     let here = state.push.reachable_since(&state.common, &state.registrations, tenant, number);
     // A phone elsewhere may be off or busy, so its agent has been idle for the shortest time.
     here.or_else(|| {
-        (old_system::trunk_to(state, tenant, number).is_some() || has_mobile()).then_some(state.time)
+        (old_system::trunk_to(state, tenant, number).is_some()
+            || super::mobiles::rings(state, tenant, number))
+        .then_some(state.time)
     })
 }
 

@@ -89,6 +89,9 @@ pub struct Agent {
     /// The queues that the agent has left singly.
     #[n(9, since = 6)]
     pub logged_out_of: Vec<String>,
+    /// The extension's `mobile_hours` have begun, as the leader has reported.
+    #[n(10, since = 6)]
+    pub is_in_mobile_hours: bool,
 }
 
 impl Agent {

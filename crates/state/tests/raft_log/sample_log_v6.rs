@@ -171,6 +171,7 @@ fn call_centre() -> impl Iterator<Item = Command> {
             "a1".into(),
             Some(DisplayLink { name: "Hall".into(), hash: [7; 32], queues: vec![queue()] }),
         ),
+        QueueAction::MobileHours("101".into(), true),
         QueueAction::SetLogin(QueueLogin { agent: "101".into(), queue: queue(), is_logged_in: false }),
     ];
     let sue = User { email: email(), role: UserRole::Supervisor, ..User::default() };
