@@ -45,7 +45,7 @@ use tandem_integrations::Egress;
 use tandem_state::Role;
 use tokio::net::TcpListener;
 
-use crate::config::Config;
+use crate::config::{Config, Mover};
 use crate::failure::{for_good, refused};
 use crate::node::limits::FileBudget;
 use crate::node::signals::Signals;
@@ -256,7 +256,8 @@ const ANNOUNCED_WAIT: Duration = Duration::from_secs(4);
 
 fn service(config: &Config) -> ServiceAddresses {
     let own = config.service.as_ref().map(|service| service.addresses.clone());
-    ServiceAddresses::new(own.unwrap_or_default())
+    let is_in_cloud = config.service.as_ref().is_some_and(|one| matches!(one.mover, Mover::Command(_)));
+    ServiceAddresses::new(own.unwrap_or_default(), is_in_cloud)
 }
 
 pub(crate) fn node_config(config: &Config) -> NodeConfig {

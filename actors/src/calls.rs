@@ -61,9 +61,22 @@ impl UnnotifiedCalls {
 pub(crate) struct LastOutage(Mutex<Option<call::Outage>>);
 
 impl LastOutage {
-    pub(crate) fn follow<'a>(&self, view: &State, now: Now, events: impl Iterator<Item = &'a EventKind>) {
+    pub(crate) fn follow<'a>(
+        &self,
+        view: &State,
+        now: Now,
+        is_in_cloud: bool,
+        events: impl Iterator<Item = &'a EventKind>,
+    ) {
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        *last = events.fold(*last, |former, event| call::Outage::after(former, view, now, event));
+        *last = events.fold(*last, |former, event| {
+            let outage = call::Outage::after(former, view, now, event)?;
+            Some(if is_in_cloud && matches!(event, EventKind::AddressMoved(_)) {
+                outage.in_cloud()
+            } else {
+                outage
+            })
+        });
     }
 
     fn get(&self) -> Option<call::Outage> {

@@ -117,7 +117,8 @@ impl Actor for Follower {
                 let view = handles.client.node.cluster.view();
                 let (ctx, kinds) =
                     (handles.client.env.context(&view), events.iter().map(|event| &event.kind));
-                handles.calls.outage.follow(&view, ctx.now, kinds.clone());
+                let is_in_cloud = handles.client.sockets.service.is_in_cloud;
+                handles.calls.outage.follow(&view, ctx.now, is_in_cloud, kinds.clone());
                 let mut started = 0;
                 for order in follower::follow(ctx, kinds) {
                     started += usize::from(moves_addresses && matches!(order, Order::StartBinding(_)));

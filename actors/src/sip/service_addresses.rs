@@ -16,6 +16,8 @@ use crate::node::LocalNode;
 pub struct ServiceAddresses {
     /// The addresses in this node's own configuration.
     pub(crate) own: Vec<IpAddr>,
+    /// A command moves the addresses, which takes an unknown time.
+    pub(crate) is_in_cloud: bool,
     /// The addresses that should be on the interface, for the task that adds them.
     pub wanted: watch::Sender<Vec<IpAddr>>,
     /// The addresses that are on the interface.
@@ -24,8 +26,8 @@ pub struct ServiceAddresses {
 
 impl ServiceAddresses {
     /// For a node that is configured with these addresses.
-    pub fn new(own: Vec<IpAddr>) -> ServiceAddresses {
-        ServiceAddresses { own, ..ServiceAddresses::default() }
+    pub fn new(own: Vec<IpAddr>, is_in_cloud: bool) -> ServiceAddresses {
+        ServiceAddresses { own, is_in_cloud, ..ServiceAddresses::default() }
     }
 }
 

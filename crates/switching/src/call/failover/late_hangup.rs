@@ -26,7 +26,7 @@ pub struct Outage {
     /// No BYE was lost before this time.
     began_ms: u64,
     changed_ms: u64,
-    /// The longest delay of a BYE, unless a cloud has added to it.
+    /// The longest delay of a BYE.
     delay_ms: u64,
 }
 
@@ -56,6 +56,11 @@ impl Outage {
             changed_ms: now.steady_ms,
             delay_ms: lost_attempt_ms.saturating_add(RETRANSMISSION_MS),
         }
+    }
+
+    /// The same outage in a cloud, which takes an unknown time to move a service address.
+    pub fn in_cloud(self) -> Outage {
+        Outage { delay_ms: DELAY_MAX_MS, ..self }
     }
 
     /// How long ago a node was last known to be up.

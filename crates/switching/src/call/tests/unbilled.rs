@@ -81,6 +81,17 @@ fn a_held_or_muted_call_ends_as_early_as_the_outage_can_have_delayed_its_bye() {
 }
 
 #[test]
+fn in_a_cloud_a_held_call_can_have_ended_at_any_time_in_the_outage() {
+    for (last_rtcp_ms, ended) in [(1_000, 10_000), (19_000, 16_000)] {
+        let mut harness = paid_call();
+        play(&mut harness, "12000 wait");
+        let outage = Outage::of_loss(harness.now(), 2_000).in_cloud();
+        play(&mut harness, "20000 101 > BYE");
+        assert_eq!(billed_until(harness, 20_000, [1_000, last_rtcp_ms], Some(outage)), ended);
+    }
+}
+
+#[test]
 fn a_service_address_that_moves_prolongs_an_outage_or_begins_one() {
     let moved = AddressMove { address: [192, 0, 2, 9].into(), from: NodeId(1), to: NodeId(2) };
     for (moved_ms, ended) in [(20_000, 10_500), (30_000, 30_000)] {
