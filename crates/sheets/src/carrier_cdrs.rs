@@ -107,10 +107,20 @@ pub struct BilledCall {
     pub to: Number,
     /// When the call started or was answered.
     pub time: ClusterTime,
+    /// In the hour that repeats at the end of daylight saving time, the time can also be this many minutes later.
+    pub repeat_min: u8,
     pub seconds: u32,
     /// Zero if the file has no prices.
     pub price: Money,
     pub call_id: Option<CallKey>,
+}
+
+impl BilledCall {
+    /// The call at the later of its two possible times.
+    pub fn repeated(&self) -> Option<BilledCall> {
+        let time = self.time.plus_ms(u64::from(self.repeat_min) * 60_000);
+        (self.repeat_min > 0).then_some(BilledCall { time, repeat_min: 0, ..*self })
+    }
 }
 
 /// The calls of a carrier's file.

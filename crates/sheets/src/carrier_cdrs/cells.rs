@@ -149,9 +149,10 @@ impl<'a> Formats<'a> {
         }
         let to = self.number(cell(Field::To)).map_err(|cause| fault(Field::To, cause))?;
         let when = if sheet.has(Field::Start) { Field::Start } else { Field::Date };
-        let time = self.time(cell(Field::Date), cell(Field::Start)).ok_or_else(|| fault(when, NOT_A_TIME))?;
+        let (time, repeat_min) =
+            self.time(cell(Field::Date), cell(Field::Start)).ok_or_else(|| fault(when, NOT_A_TIME))?;
         let call_id = CallKey::of(cell(Field::CallId));
-        Ok(Some(BilledCall { line: row.line(), to, time, seconds, price, call_id }))
+        Ok(Some(BilledCall { line: row.line(), to, time, repeat_min, seconds, price, call_id }))
     }
 
     fn price(&self, cell: &str) -> Result<Money, String> {
@@ -191,22 +192,29 @@ impl<'a> Formats<'a> {
     }
 
     /// Either cell can hold the whole time, or they hold the date and the time of day.
-    fn time(&self, day: &str, start: &str) -> Option<ClusterTime> {
+    fn time(&self, day: &str, start: &str) -> Option<(ClusterTime, u8)> {
         let joined = || self.whole_time(&format!("{day} {start}"));
         self.whole_time(start).or_else(joined).or_else(|| self.whole_time(day))
     }
 
-    fn whole_time(&self, text: &str) -> Option<ClusterTime> {
+    /// The time, and the minutes after which the clock shows it again.
+    fn whole_time(&self, text: &str) -> Option<(ClusterTime, u8)> {
         let Some((_, after_hour)) = text.split_once(':') else {
-            return with_separators(text).map_or_else(|| unix_time(text), |text| self.whole_time(&text));
+            return with_separators(text)
+                .map_or_else(|| Some((unix_time(text)?, 0)), |text| self.whole_time(&text));
         };
         let time = date::parse(text, self.order, Bound::Start)?;
         // Only UTC and GMT have a T.
         if self.is_utc || after_hour.contains(['+', '-', 'Z', 'z', 'T', 't']) {
-            return Some(time);
+            return Some((time, 0));
         }
         let clock = TimeZone::UTC.to_datetime(Timestamp::from_millisecond(i64::try_from(time.0).ok()?).ok()?);
-        u64::try_from(self.zone.to_timestamp(clock).ok()?.as_millisecond()).ok().map(ClusterTime)
+        let times = self.zone.to_ambiguous_timestamp(clock);
+        let (first, last) = (times.compatible().ok()?, times.later().ok()?);
+        Some((
+            ClusterTime(first.as_millisecond().try_into().ok()?),
+            last.duration_since(first).as_mins().try_into().ok()?,
+        ))
     }
 }
 

@@ -24,9 +24,12 @@ pub(super) fn pair(billed: &[BilledCall], own: &[OwnCall]) -> Vec<Option<usize>>
         Pairs { billed, own, partners: vec![None; billed.len()], is_taken: vec![false; own.len()] };
     pairs.by_call_id();
     // Calls that agree go first, so that a call which only the carrier has cannot take the partner of another.
-    pairs.by_time(|time_ms, seconds| time_ms <= 2_000 && seconds <= 1);
-    pairs.by_time(|_, seconds| seconds <= 1);
-    pairs.by_time(|_, _| true);
+    let fits: [fn(u64, u32) -> bool; 3] =
+        [|time_ms, seconds| time_ms <= 2_000 && seconds <= 1, |_, seconds| seconds <= 1, |_, _| true];
+    for fit in fits {
+        pairs.by_time(fit, |call| Some(*call));
+        pairs.by_time(fit, BilledCall::repeated);
+    }
     pairs.partners
 }
 
@@ -42,12 +45,14 @@ impl Pairs<'_> {
     }
 
     /// Gives each billed call the closest free call to its number, of those whose distances in time and length `fit`.
-    fn by_time(&mut self, fit: fn(u64, u32) -> bool) {
+    /// `reading` gives a call the time that is tried.
+    fn by_time(&mut self, fit: fn(u64, u32) -> bool, reading: fn(&BilledCall) -> Option<BilledCall>) {
         let is_free = |is_taken: &[bool], at: usize| is_taken.get(at) == Some(&false);
         let free: Vec<(usize, &OwnCall)> =
             self.own.iter().enumerate().filter(|(at, _)| is_free(&self.is_taken, *at)).collect();
         let mut next = 0;
         for (billed, partner) in self.billed.iter().zip(&mut self.partners).filter(|(_, one)| one.is_none()) {
+            let Some(billed) = &reading(billed) else { continue };
             while free.get(next).is_some_and(|(_, call)| (call.to, call.start) < (billed.to, billed.time)) {
                 next += 1;
             }

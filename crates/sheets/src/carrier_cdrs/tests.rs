@@ -53,7 +53,8 @@ fn one_call_is_read_in_the_forms_that_carriers_write() {
     ];
     for (file, map) in files {
         let (to, price) = (Number::of(LONDON), Money(13_000));
-        let expected = BilledCall { line: 2, to, time: NOON, seconds: 65, price, call_id: None };
+        let expected =
+            BilledCall { line: 2, to, time: NOON, repeat_min: 0, seconds: 65, price, call_id: None };
         assert_eq!(bill(file, map).unwrap().calls, [expected], "{file}");
     }
 }
@@ -112,7 +113,7 @@ fn own(nth: u64, to: &str, after_s: u64, talk_s: u32) -> OwnCall {
 
 fn billed(line: usize, call: &OwnCall) -> BilledCall {
     let (to, time, seconds) = (call.to, call.answer, call.talk_s);
-    BilledCall { line, to, time, seconds, price: call.cost.unwrap(), call_id: None }
+    BilledCall { line, to, time, repeat_min: 0, seconds, price: call.cost.unwrap(), call_id: None }
 }
 
 fn rules() -> Rules {
@@ -156,6 +157,20 @@ fn charged_seconds_and_rounded_prices_are_no_differences() {
     ];
     let result = compare(&mut theirs, &mut ours, &rules());
     assert_eq!((result.basis, result.differences.len(), result.total.excess), (Basis::Charged, 0, 14_000));
+}
+
+#[test]
+fn calls_in_both_passes_of_the_repeated_hour_find_their_partners() {
+    let file =
+        format!("to,start,seconds\n{LONDON},2026-10-25 01:30:00,50\n{LONDON},2026-10-25 01:30:00,30\n");
+    let zone = TimeZone::get("Europe/London").unwrap();
+    let mut theirs = read(file.into_bytes(), &Mapping::default(), "GBP", &zone, &|| false).unwrap().calls;
+    let mut ours = [(0, 30), (1, 50)].map(|(pass, talk_s)| {
+        let start = theirs[0].time.plus_ms(pass * 3_600_000);
+        OwnCall { start, answer: start, ..own(pass, LONDON, 0, talk_s) }
+    });
+    let result = compare(&mut theirs, &mut ours, &Rules { has_prices: false, ..rules() });
+    assert_eq!((result.total.own_calls, result.differences.len()), (2, 0));
 }
 
 #[test]

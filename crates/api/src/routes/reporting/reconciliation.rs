@@ -163,8 +163,8 @@ impl Job {
         let Bill { mut calls, has_prices, mut report } = bill.map_err(|error| self.chosen.explain(error))?;
         report.notes.extend(self.chosen.note.clone());
         let times = || calls.iter().map(|call| call.time);
-        let (first, end) =
-            (times().min().unwrap_or_default(), times().max().unwrap_or_default().plus_ms(1_000));
+        let last = calls.iter().map(|call| call.repeated().map_or(call.time, |later| later.time)).max();
+        let (first, end) = (times().min().unwrap_or_default(), last.unwrap_or_default().plus_ms(1_000));
         let period = self.since.unwrap_or(first)..self.until.unwrap_or(end);
         let outside = times().filter(|time| !period.contains(time)).count();
         let earliest = ClusterTime(first.0.saturating_sub(MARGIN_MS)).min(period.start);
