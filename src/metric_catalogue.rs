@@ -280,7 +280,7 @@ const REGISTRATION: &[Metric] = &[
     counter(
         "tandem_provision_refused_total",
         "Provisioning requests that were rejected. `reason` is `unknown_phone`, `wrong_secret`, `link_used`, \
-         `no_extension` or `banned`.",
+         `no_extension`, `no_tls` or `banned`.",
     )
     .by(&["reason"]),
 ];

@@ -52,7 +52,10 @@ impl PhoneTransport {
         let transport = choice?.transport()?;
         let serving = || full_nodes(state).filter(|node| node.sip_port(transport).is_some());
         if serving().next().is_none() {
-            return Some("no node listens on this transport, so phones get the nodes' first one");
+            return Some(match transport {
+                Transport::Tls => "no node listens on this transport, so phones get no configuration",
+                _ => "no node listens on this transport, so phones get the nodes' first one",
+            });
         }
         let is_doubtful = transport == Transport::Tls && !serving().all(|node| is_trusted(state, node));
         is_doubtful.then_some(

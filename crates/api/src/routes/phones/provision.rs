@@ -81,8 +81,7 @@ async fn configuration(
     client: ClientNetwork,
 ) -> Result<Response, Problem> {
     let DeviceRequest { template, owner, device, one_time_token } = request;
-    let variables =
-        DeviceVariables::of(view, owner, device, client).ok_or_else(|| refused("no_extension"))?;
+    let variables = DeviceVariables::of(view, owner, device, client).ok_or_else(|| unserved(device))?;
     let mut text = template.render(&variables)?;
     // Neither a HEAD request nor a file that only names other files uses up a link.
     if text.contains(variables.password.as_str()) {
@@ -98,6 +97,11 @@ async fn configuration(
 fn refused(reason: &'static str) -> Problem {
     metrics::counter!("tandem_provision_refused_total", "reason" => reason).increment(1);
     Problem::not_found("no such file")
+}
+
+/// The refusal for a device that has no [`DeviceVariables`].
+fn unserved(device: &Device) -> Problem {
+    refused(if device.extension.is_some() { "no_tls" } else { "no_extension" })
 }
 
 fn respond(template: Template, text: String) -> Response {

@@ -161,7 +161,7 @@ fn without_account(
         return Err(Problem::not_found("no such file"));
     }
     let variables = DeviceVariables::of(view, owner, device, ClientNetwork(None))
-        .ok_or_else(|| refused("no_extension"))?;
+        .ok_or_else(|| super::unserved(device))?;
     let text = template.render(&variables.keeping_account())?;
     metrics::counter!("tandem_provision_fetched_total", "vendor" => device.vendor.clone()).increment(1);
     Ok(respond(template, text))

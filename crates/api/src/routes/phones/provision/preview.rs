@@ -39,8 +39,12 @@ pub(crate) async fn show(
     let stored = view.find::<Device>(owner, &Device::normalize_key(&key));
     let mut device = stored.cloned().ok_or_else(|| Problem::not_found(format!("no device {key}")))?;
     HIDDEN.clone_into(&mut device.secret.0);
-    let variables = DeviceVariables::of(view, owner, &device, ClientNetwork(None))
-        .ok_or_else(|| Problem::not_found("a phone without an extension has no configuration"))?;
+    let variables = DeviceVariables::of(view, owner, &device, ClientNetwork(None)).ok_or_else(|| {
+        Problem::not_found(match device.extension {
+            Some(_) => "the phone must use TLS, but no node listens on it",
+            None => "a phone without an extension has no configuration",
+        })
+    })?;
     for template in Template::all() {
         let Some(file) = template.file_of(&device) else { continue };
         let text = template.render(&variables)?;

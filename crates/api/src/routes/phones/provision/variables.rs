@@ -86,7 +86,7 @@ struct Line<'a> {
 }
 
 impl<'a> DeviceVariables<'a> {
-    /// `None` for a phone in stock.
+    /// `None` for a phone in stock, and for one that must use TLS while no node has it.
     pub(super) fn of(
         view: &'a State,
         owner: TenantId,
@@ -95,9 +95,7 @@ impl<'a> DeviceVariables<'a> {
     ) -> Option<DeviceVariables<'a>> {
         let (tenant, extension) = (view.tenant(owner)?, view.extension(owner, device.extension.as_deref()?)?);
         let nodes = nodes_for(view, &device.mac);
-        let is_served = |transport: &Transport| nodes.iter().any(|node| port_of(node, *transport).is_some());
-        let transport =
-            device.chosen_transport(tenant).filter(is_served).unwrap_or(listener(nodes.first()?).0);
+        let transport = transport_among(&nodes, device.chosen_transport(tenant))?;
         let mut servers: Vec<&NodeRecord> =
             nodes.iter().copied().filter(|node| port_of(node, transport).is_some()).collect();
         let first = *servers.first()?;
@@ -194,6 +192,15 @@ pub(crate) fn listener(node: &NodeRecord) -> (Transport, u16) {
     node.phone_access.as_ref().map_or(DEFAULT_LISTENER, |access| (access.transport, access.sip_port))
 }
 
+/// An unserved choice gives way to the first node's transport. TLS does not, because SRTP's keys would be readable.
+fn transport_among(nodes: &[&NodeRecord], chosen: Option<Transport>) -> Option<Transport> {
+    match chosen {
+        Some(one) if nodes.iter().any(|node| port_of(node, one).is_some()) => chosen,
+        Some(Transport::Tls) => None,
+        _ => Some(listener(nodes.first()?).0),
+    }
+}
+
 fn port_of(node: &NodeRecord, transport: Transport) -> Option<u16> {
     let (first, port) = listener(node);
     node.sip_port(transport).or((first == transport).then_some(port))
@@ -247,9 +254,8 @@ mod tests {
 
     use super::*;
 
-    /// The SIP server and the URL that a client gets from a node with these advertised hosts.
-    fn given([first, second]: [&str; 2], api_url: &str, client: &str) -> String {
-        let node = NodeRecord {
+    fn udp_node([first, second]: [&str; 2], api_url: &str) -> NodeRecord {
+        NodeRecord {
             id: NodeId(1),
             name: "n1".into(),
             site: "east".into(),
@@ -272,7 +278,20 @@ mod tests {
                 rtp_addresses: Vec::new(),
                 nat: None,
             }),
-        };
+        }
+    }
+
+    #[test]
+    fn a_phone_that_must_use_tls_gets_no_other_transport() {
+        let node = udp_node(["192.0.2.1", ""], "");
+        let given =
+            [None, Some(Transport::Tcp), Some(Transport::Tls)].map(|one| transport_among(&[&node], one));
+        assert_eq!(given, [Some(Transport::Udp), Some(Transport::Udp), None]);
+    }
+
+    /// The SIP server and the URL that a client gets from a node with these advertised hosts.
+    fn given(hosts: [&str; 2], api_url: &str, client: &str) -> String {
+        let node = udp_node(hosts, api_url);
         let client = ClientNetwork(client.parse().ok());
         format!("{} {}", server(&node, Transport::Udp, client).address, provisioning_url(&node, "s", client))
     }
