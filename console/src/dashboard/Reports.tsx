@@ -4,7 +4,7 @@ import { useAll, useMay } from "../api";
 import { t, uncapitalize } from "../i18n";
 import { Loaded, Page, Picker, UrlTable, setUrlParams, useParam, useUrlState } from "../kit";
 import { COUNTED, CallCounts } from "./CallCounts";
-import { CallsChart, MoneyChart } from "./charts";
+import { CallsChart, MinutesChart, MoneyChart } from "./charts";
 import { PeriodPicker, usePeriod } from "./period";
 import { DIMENSIONS, reportColumns } from "./reportColumns";
 import { type Dimension, type TrafficRow, trafficUrl, useTraffic } from "./traffic";
@@ -88,7 +88,7 @@ export default function Reports() {
             <>
               <TrafficStats rows={rows} isUsage={isUsage} outcomes={outcomes.data} />
               <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="lg">
-                <CallsChart rows={rows} period={period} />
+                {isUsage ? <MinutesChart rows={rows} period={period} /> : <CallsChart rows={rows} period={period} />}
                 <MoneyChart rows={rows} period={period} isUsage={isUsage} />
               </SimpleGrid>
             </>

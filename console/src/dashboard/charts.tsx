@@ -53,6 +53,18 @@ export function CallsChart(props: Props) {
   );
 }
 
+/** A customer's traffic. The report's attempts are legs, so their number would differ from that of the calls. */
+export function MinutesChart(props: Props) {
+  const { times, values } = timeline(props);
+  const title = t("Minutes");
+  const series: ChartSeries[] = [{ label: title, kind: "bars", color: "brand", values: values((one) => one.minutes) }];
+  return (
+    <Section title={title}>
+      <TimeChart label={title} times={times} series={series} format={(value) => formatNumber(value)} />
+    </Section>
+  );
+}
+
 /** Shows one currency at a time, at first that with the most minutes. */
 export function MoneyChart({ isUsage, sales, ...props }: Props & { isUsage?: boolean; sales?: SalesRow[] }) {
   const revenueLabel = sales ? t("Revenue") : t("Call revenue");
