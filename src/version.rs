@@ -1,7 +1,6 @@
 //! The version and the commit of this build.
 //!
-//! `make build` passes the commit in `TANDEM_COMMIT`. A build script that asked git would make each commit rebuild the
-//! end-to-end tests, which belong to this package.
+//! `make build` or the build script passes the commit in `TANDEM_COMMIT`.
 
 use std::sync::LazyLock;
 
