@@ -57,7 +57,8 @@ fn start_pebble(net: u8, dir: &Path) -> ChildGuard {
     let pebble = ChildGuard::start(Path::new("env"), &arguments, log.into(), Stdio::inherit());
     let fetch =
         format!("curl -sf --noproxy '*' --cacert cert.pem https://127.0.{net}.54:15000/roots/0 >> roots.pem");
-    eventually(SOON, "pebble serves its root", || shell(dir, &fetch));
+    // It first generates several RSA keys, which takes a random time.
+    eventually(12 * SOON, "pebble serves its root", || shell(dir, &fetch));
     pebble
 }
 
