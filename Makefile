@@ -85,8 +85,8 @@ bench: build ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into doc
 	@tests/tools/bench.sh
 	@tests/tools/browser.sh
 	$(CARGO) build --release -p tandem -p tandem-test-phones -p tandem-chaos-process --bin tandem-phones --bin tandem-chaos
-	$(CARGO) build --release -p tandem-test-phones -p tandem-cluster -p tandem-media --features tandem-test-phones/bench --example etcd_commits --example commits --example failover --example storage --example age --example sessions --example streams
-	$(CARGO) build --release -p tandem-api --example reports
+	$(CARGO) build --release -p tandem-test-phones -p tandem-cluster -p tandem-media -p tandem-api --features tandem-test-phones/bench \
+		$(addprefix --example=,etcd_commits commits failover storage age sessions streams reports)
 	@tests/bench/run.sh
 
 docs: ## the manual as a searchable site, into target/docs
