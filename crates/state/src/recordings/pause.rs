@@ -68,7 +68,7 @@ fn has_outside_caller(state: &State, call: &Call) -> bool {
     })
 }
 
-/// Whether a pause interrupts a recording that a setting requires. Somebody then wants no copy of what is said.
+/// Whether a pause interrupts a recording that a setting requires. The user then wants no copy of the audio.
 pub fn is_confidential(call: &Call) -> bool {
     call.recording
         .as_ref()
