@@ -261,7 +261,7 @@ impl Model {
         let id = self.new_id();
         Call {
             id,
-            home: Home { id, is_originated: caller.end == End::Nobody },
+            home: Home { id },
             tenant,
             payer: caller.extension().map_or(Payer::Tenant, Payer::Caller),
             caller,
@@ -501,7 +501,6 @@ impl Model {
 
     fn end(&mut self, call: &mut Call, why: Failure) {
         self.close_offer(call, None);
-        self.leave_room(&call.stage);
         self.notes.has_carrier_ended |= matches!(call.caller.end, End::Link { via: Some(_), .. });
         self.stop_ringing(call);
         call.legs().for_each(|leg| self.release(leg, why));
@@ -509,16 +508,6 @@ impl Model {
             .refusals
             .extend(call.caller.party().filter(|_| !call.is_answered).map(|party| (party, why)));
         call.stage = Stage::Over;
-    }
-
-    /// "When a participant leaves and no extension remains, the calls that Tandem has originated end."
-    fn leave_room(&mut self, stage: &Stage) {
-        let others =
-            self.calls.values().filter(|call| matches!(stage, Stage::Room(_)) && call.stage == *stage);
-        if others.clone().all(|call| call.caller.extension().is_none()) {
-            let originated = others.filter(|call| call.home.is_originated);
-            self.events.extend(originated.map(|call| Event::Leaves(call.caller.id, Failure::Unreachable)));
-        }
     }
 
     /// "Monitoring ends when the agent leaves the call." Returns whether it has ended for a supervisor.

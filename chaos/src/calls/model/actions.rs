@@ -160,7 +160,6 @@ impl Model {
 
     /// Makes the transferee the caller. The other party, or the call flow, stays until the target answers.
     fn begin_transfer(&mut self, call: &mut Call, transferee: Id) {
-        self.leave_room(&call.stage);
         call.turn_to(transferee);
         (call.round, call.via) = (groups::Round::default(), None);
         let (leg, origin) = match std::mem::replace(&mut call.stage, Stage::Over) {
@@ -221,7 +220,6 @@ impl Model {
             step if second.is_answered => {
                 self.stop_ringing(&mut second);
                 self.complete_transfer(call);
-                self.leave_room(&step);
                 self.resume_step(call, step);
             }
             // "The target keeps ringing."

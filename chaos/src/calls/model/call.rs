@@ -47,11 +47,10 @@ pub(super) struct Leg {
     pub(super) home: Option<Home>,
 }
 
-/// One of the calls that attended transfers have joined. Each keeps its CDRs, its origin and its place in a queue.
+/// One of the calls that attended transfers have joined. Each keeps its CDRs and its place in a queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Home {
     pub(super) id: Id,
-    pub(super) is_originated: bool,
 }
 
 impl Leg {
