@@ -34,6 +34,8 @@ pub(crate) struct Files {
     parts: PartReader,
     /// Serializes writes, because two writers of the same content would share a temporary file.
     writing: Mutex<()>,
+    /// Counts the damaged files that were replaced. A read that spans a repair may have seen the former copy.
+    repairs: Mutex<u64>,
     /// One permit for each file that is being fetched from a peer, and is in memory until it is verified.
     pub(crate) fetches: Semaphore,
     /// Reads the files that have moved to an object store.
@@ -66,6 +68,7 @@ impl Files {
             damage: DamageList::new("file"),
             parts: PartReader::default(),
             writing: Mutex::default(),
+            repairs: Mutex::default(),
             fetches: Semaphore::new(FETCHES_MAX),
             remote: OnceLock::new(),
         })
@@ -99,6 +102,8 @@ impl Files {
             }
             replace_file(&*self.disk, &self.path(hash), bytes)?;
             self.present().insert(hash);
+            let mut repairs = self.repairs();
+            *repairs += u64::from(self.damage.contains(hash));
             self.damage.note_repaired(hash);
         }
         Ok(hash)
@@ -127,7 +132,7 @@ impl Files {
             return Ok(None);
         }
         let verified = |bytes: Vec<u8>| if hash_of(&bytes) == hash { Ok(bytes) } else { Err(mismatch()) };
-        self.if_intact(hash, self.disk.read(&self.path(hash)).and_then(verified))
+        self.if_intact(hash, || self.disk.read(&self.path(hash)).and_then(verified))
     }
 
     /// Returns the file's length and up to [`PART`] bytes from `offset`. `None` if the file is absent or damaged.
@@ -135,15 +140,14 @@ impl Files {
         if !self.has(hash) {
             return Ok(None);
         }
-        self.if_intact(hash, self.parts.read(&self.path(hash), hash, offset))
+        self.if_intact(hash, || self.parts.read(&self.path(hash), hash, offset))
     }
 
     /// Verifies a file on the disk, also one that is listed as damaged: an operator may have put it back. Calls
     /// `after_part` after each part. Returns the file's length, or `None` if it is absent or damaged.
     pub(crate) fn verify(&self, hash: FileHash, mut after_part: impl FnMut()) -> io::Result<Option<u64>> {
-        let file = super::disk::open_past_cache(&self.path(hash));
-        let verified =
-            self.if_intact(hash, file.and_then(|file| Checksums::verify(file, hash, &mut after_part)))?;
+        let open = || super::disk::open_past_cache(&self.path(hash));
+        let verified = self.if_intact(hash, || Checksums::verify(open()?, hash, &mut after_part))?;
         if verified.is_some() {
             self.damage.note_repaired(hash);
         }
@@ -156,16 +160,21 @@ impl Files {
         self.present().insert(hash);
     }
 
-    fn if_intact<T>(&self, hash: FileHash, read: io::Result<T>) -> io::Result<Option<T>> {
-        // A file can be removed between the check for it and its opening.
-        let is_removed = !self.present().contains(&hash);
-        match read {
-            Err(_) if is_removed => Ok(None),
-            Err(error) if is_damage(&error) => {
-                self.report_damage(hash, &error);
-                Ok(None)
+    fn if_intact<T>(&self, hash: FileHash, mut read: impl FnMut() -> io::Result<T>) -> io::Result<Option<T>> {
+        loop {
+            let before = *self.repairs();
+            match read() {
+                // A file can be removed between the check for it and its opening.
+                Err(_) if !self.present().contains(&hash) => return Ok(None),
+                Err(error) if is_damage(&error) => {
+                    let repairs = self.repairs();
+                    if *repairs == before {
+                        self.report_damage(hash, &error);
+                        return Ok(None);
+                    }
+                }
+                read => return read.map(Some),
             }
-            read => read.map(Some),
         }
     }
 
@@ -190,6 +199,10 @@ impl Files {
 
     pub(crate) fn path(&self, hash: FileHash) -> PathBuf {
         self.directory.join(hash.to_string())
+    }
+
+    fn repairs(&self) -> MutexGuard<'_, u64> {
+        self.repairs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn present(&self) -> MutexGuard<'_, BTreeSet<FileHash>> {
@@ -255,6 +268,18 @@ mod tests {
         let (hash, mut pauses) = (files.write(&vec![7; 2 * PART + 1]).unwrap(), 0);
         assert_eq!(files.verify(hash, || pauses += 1).unwrap(), Some(2 * PART as u64 + 1));
         assert_eq!(pauses, 3);
+    }
+
+    #[test]
+    fn a_verification_of_the_former_copy_does_not_undo_a_repair() {
+        let directory = tempfile::tempdir().unwrap();
+        let files = Files::open(&system(), directory.path().to_owned()).unwrap();
+        let hash = files.write(b"hello").unwrap();
+        std::fs::write(files.path(hash), b"hallo").unwrap();
+        assert_eq!(files.read(hash).unwrap(), None);
+        let repair = || assert_eq!(files.write(b"hello").unwrap(), hash);
+        assert_eq!(files.verify(hash, repair).unwrap(), Some(5));
+        assert!(files.has(hash));
     }
 
     #[test]
