@@ -84,9 +84,8 @@ fuzz: ## fuzz the SIP, SDP, RTCP, UDPTL, SMPP, vCard and XLSX parsers (FUZZ_SECO
 bench: build ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
 	@tests/tools/bench.sh
 	@tests/tools/browser.sh
-	$(CARGO) build --release -p tandem -p tandem-test-phones -p tandem-chaos-process --bin tandem-phones --bin tandem-chaos
-	$(CARGO) build --release -p tandem-test-phones -p tandem-cluster -p tandem-media -p tandem-api --features tandem-test-phones/bench \
-		$(addprefix --example=,etcd_commits commits failover storage age sessions streams reports)
+	$(CARGO) build --release -p tandem -p tandem-test-phones -p tandem-chaos-process -p tandem-bench --features tandem-bench/bench \
+		--bin tandem-phones --bin tandem-chaos --bin tandem-bench
 	@tests/bench/run.sh
 
 docs: ## the manual as a searchable site, into target/docs

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The peer of crates/api/examples/reports.rs: SQLite with the same CDRs, and indexes on the time, the tenant and both numbers.
+# The peer of crates/bench/src/reports.rs: SQLite with the same CDRs, and indexes on the time, the tenant and both numbers.
 # Prints one JSON line with the median milliseconds of five rounds for each query.
 #
 # Usage: tests/bench/reports-sqlite.sh CSV_FILE

@@ -405,13 +405,13 @@ bench_commits() {
         done
         for writers in 1 16 256; do
             say "commits, etcd, $writers writers, round $round"
-            one=$("$bin/examples/etcd_commits" "$leader" $writers $commit_s 200)
+            one=$("$bin/tandem-bench" etcd_commits "$leader" $writers $commit_s 200)
             take "$one" "commits/$writers/etcd" .commits_per_second
         done
         stop "$etcd"
         say "commits, Tandem, round $round"
         rm -rf "$work/commits"
-        one=$("$bin/examples/commits" $commit_s "$work/commits")
+        one=$("$bin/tandem-bench" commits $commit_s "$work/commits")
         for writers in 1 16 256; do
             take "$one" "commits/$writers/tandem" ".steps[] | select(.writers == $writers) | .commits_per_s"
         done
@@ -423,7 +423,7 @@ bench_media() {
     local one
     say "menus, recordings, transcoding, a conference"
     for _ in $(seq "$rounds"); do
-        one=$("$bin/examples/sessions")
+        one=$("$bin/tandem-bench" sessions)
         for kind in {relay,menu,recording,g722,opus}_100 room_{,g722_,opus_}{10,50,100}; do
             take "$one" "media/$kind" ".$kind"
         done
@@ -441,7 +441,7 @@ bench_streams() {
         tandem_up
         configure <<<"$config"
         { taskset -apc 0 "$n1" && taskset -apc "$other" "$n2" && taskset -apc "$other" "$n3"; } >/dev/null
-        if one=$(taskset -c "$other" "$bin/examples/streams" 127.0.40.1:5060 200 "$hold" "$n1"); then
+        if one=$(taskset -c "$other" "$bin/tandem-bench" streams 127.0.40.1:5060 200 "$hold" "$n1"); then
             take "$one" streams/cpu .cpu_percent
             take "$one" streams/frames ".upstream.frames / 200 / $hold"
             for way in upstream downstream; do
@@ -457,7 +457,7 @@ bench_failover() {
     local delay one
     for delay in 0 10 80; do
         say "$kills leaders killed, links of $delay ms"
-        one=$("$bin/examples/failover" "$kills" $delay) || { say "failover over links of $delay ms failed"; continue; }
+        one=$("$bin/tandem-bench" failover "$kills" $delay) || { say "failover over links of $delay ms failed"; continue; }
         for figure in median p99 max; do take "$one" failover/$delay/$figure ".${figure}_ms"; done
     done
 }
@@ -527,7 +527,7 @@ bench_avalanche() {
 bench_storage() {
     local lines
     say "a restart after $commands commands, a large snapshot, CDRs on disk"
-    lines=$("$bin/examples/storage" "$commands") || { say "storage failed"; return; }
+    lines=$("$bin/tandem-bench" storage "$commands") || { say "storage failed"; return; }
     one() { jq -c "select(.measure == \"$1\")" <<<"$lines"; }
     take "$(one restart)" storage/start .start_s
     take "$(one snapshot)" storage/write .write_s
@@ -541,7 +541,7 @@ bench_age() {
     local months result field age tenants=${BENCH_TENANTS:-1000}
     for months in 6 60; do
         say "a history of $months months for $tenants tenants"
-        age=("$bin/examples/age" "$target/bench-age" "$months" $((tenants * 10)) "$tenants")
+        age=("$bin/tandem-bench" age "$target/bench-age" "$months" $((tenants * 10)) "$tenants")
         [ -e "$target/bench-age/$months-$((tenants * 10))-$tenants/end-ms" ] || eatmydata "${age[@]}"
         for _ in $(seq "$rounds"); do
             result=$("${age[@]}") || { say "age failed"; return; }
@@ -641,7 +641,7 @@ bench_reports() {
     local size own peer query
     for size in $((commands / 10)) $commands; do
         say "searches and reports over $size CDRs"
-        own=$("$bin/examples/reports" "$size" "$work/cdrs.csv") || { say "reports failed"; return; }
+        own=$("$bin/tandem-bench" reports "$size" "$work/cdrs.csv") || { say "reports failed"; return; }
         peer=$(tests/bench/reports-sqlite.sh "$work/cdrs.csv") || say "SQLite failed"
         rm -f "$work/cdrs.csv"
         for query in number extension by_trunk by_tenant by_day by_destination one_tenant; do
@@ -657,7 +657,7 @@ bench_reports() {
         take "$own" "reports/$size/busy" .commit_busy_p99_ms
         take "$own" "reports/$size/catalog" .catalog_s
         say "a carrier's bill of $size calls"
-        own=$("$bin/examples/reports" "$size" --reconcile) || { say "reconcile failed"; continue; }
+        own=$("$bin/tandem-bench" reports "$size" --reconcile) || { say "reconcile failed"; continue; }
         take "$own" "reports/$size/reconcile/time" .seconds
         take "$own" "reports/$size/reconcile/memory" .memory_mb
     done
@@ -666,7 +666,7 @@ bench_reports() {
 bench_queues() {
     local own peer by
     say "reports over a year of $commands queue calls"
-    own=$("$bin/examples/reports" "$commands" --queues "$work/queues.csv") || { say "queue reports failed"; return; }
+    own=$("$bin/tandem-bench" reports "$commands" --queues "$work/queues.csv") || { say "queue reports failed"; return; }
     peer=$(tests/bench/queue-reports-sqlite.sh "$work/queues.csv") || say "SQLite failed"
     for by in queue agent hour number outcome; do
         take "$own" "queues/$by" ".$by.median_ms"

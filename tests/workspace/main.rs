@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 /// The workspace crates that each crate may depend on.
-const EDGES: [(&str, &[&str]); 22] = [
+const EDGES: [(&str, &[&str]); 23] = [
     ("tandem-sandbox", &[]),
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),
@@ -89,6 +89,19 @@ const EDGES: [(&str, &[&str]); 22] = [
         ],
     ),
     // The WebRTC test phones use the media crate's encryption.
+    (
+        "tandem-bench",
+        &[
+            "tandem-api",
+            "tandem-billing",
+            "tandem-cluster",
+            "tandem-encoding",
+            "tandem-integrations",
+            "tandem-media",
+            "tandem-state",
+            "tandem-test-phones",
+        ],
+    ),
     ("tandem-test-phones", &["tandem-media"]),
     // The process-level chaos tests treat Tandem as a black box, as phones and operators do.
     ("tandem-chaos-process", &["tandem-test-phones"]),

@@ -1,19 +1,15 @@
 //! Measures disk usage and load times. Prints one JSON line each for a snapshot of a large state, a restart after many
 //! commands, and CDRs.
 //!
-//! `cargo run --release -p tandem-cluster --example storage [COMMANDS] [CALLS]`
+//! `tandem-bench storage [COMMANDS] [CALLS]`
 //!
 //! The cluster has one node. Memory is measured for this process, which is otherwise idle.
-
-mod support;
 
 use std::fs::File;
 use std::io::BufWriter;
 use std::path::Path;
 use std::time::Instant;
 
-use support::calls::{attempt, new_call, party};
-use support::{Failed, bytes_in, memory_kb, start};
 use tandem_cluster::{Cluster, init};
 use tandem_encoding::ApplyVersion;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
@@ -22,13 +18,16 @@ use tandem_state::{
     NodeEpoch, NodeId, NodeRecord, Origin, Principal, Proposal, Reply, Revision, Role, State, TenantId,
 };
 
+use crate::support::calls::{attempt, new_call, party};
+use crate::support::{self, Failed, bytes_in, memory_kb, start};
+
 /// Concurrent proposals.
 const WRITERS: u64 = 256;
 const EXTENSIONS: u32 = 256;
 
 #[tokio::main]
-async fn main() -> Result<(), Failed> {
-    let mut args = std::env::args().skip(1);
+pub(crate) async fn main() -> Result<(), Failed> {
+    let mut args = crate::arguments();
     let commands = args.next().map_or(Ok(1_000_000), |text| text.parse())?;
     let calls = args.next().map_or(Ok(20_000), |text| text.parse())?;
     let scratch = tempfile::tempdir()?;

@@ -1,25 +1,24 @@
 //! Measures ledger reconciliation time by ledger size. Prints one JSON line per size, with the median and the maximum
 //! of five runs.
 //!
-//! `cargo run --release -p tandem-cluster --example reconciliation`
-
-mod support;
+//! `tandem-bench reconciliation`
 
 use std::time::{Duration, Instant};
 
-use support::Failed;
 use tandem_cluster::{Cluster, init};
 use tandem_state::billing::money::Money;
 use tandem_state::config::{AccountSettings, ConfigChange, Limits, RateDeck, Tenant};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, EntryKind, NewEntry, Principal, TenantId};
 
+use crate::support::{self, Failed};
+
 /// Concurrent proposals.
 const WRITERS: u64 = 256;
 const WAIT: Duration = Duration::from_secs(20);
 
 #[tokio::main]
-async fn main() -> Result<(), Failed> {
+pub(crate) async fn main() -> Result<(), Failed> {
     let scratch = tempfile::tempdir()?;
     init(scratch.path())?;
     let node = Cluster::start(support::config("n1".into(), scratch.path().to_owned())).await?;

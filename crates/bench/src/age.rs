@@ -1,15 +1,13 @@
 //! Measures what the age of a cluster costs. Prints one JSON line.
 //!
-//! `cargo run --release -p tandem-cluster --example age DIRECTORY MONTHS [CALLS_PER_MONTH] [TENANTS]`
+//! `tandem-bench age DIRECTORY MONTHS [CALLS_PER_MONTH] [TENANTS]`
 //!
 //! One node gets a history of free calls through the Raft log. Every second call leaves a recording, and every
 //! twentieth a message, each with tiny audio. Each tenant gets and pays an invoice for each month, with tiny files.
 //! The history stays in `DIRECTORY`. The first run only writes it, and may do so under `eatmydata`. Each further one
 //! resets the history, adds one day, and measures.
 
-#[path = "age/billing.rs"]
 mod billing;
-mod support;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -17,8 +15,6 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use serde_json::json;
-use support::calls::{attempt, new_call, party};
-use support::{Failed, bytes_in, memory_kb, start};
 use tandem_cluster::archive::{CdrFilter, CdrQuery};
 use tandem_cluster::{Cluster, PieceName, Pieces, set_wall_clock_offset};
 use tandem_state::archive::Stream;
@@ -29,8 +25,8 @@ use tandem_state::{
     Attempt, CallChange, CallEpoch, CallId, Command, FileHash, NewCall, Principal, Role, TenantId,
 };
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+use crate::support::calls::{attempt, new_call, party};
+use crate::support::{Failed, bytes_in, memory_kb, start};
 
 const DAY_MS: i64 = 86_400_000;
 const MONTH_DAYS: i64 = 30;
@@ -50,8 +46,8 @@ struct Size {
 }
 
 #[tokio::main]
-async fn main() -> Result<(), Failed> {
-    let args: Vec<String> = std::env::args().skip(1).collect();
+pub(crate) async fn main() -> Result<(), Failed> {
+    let args: Vec<String> = crate::arguments().collect();
     let number = |at: usize, default: u64| args.get(at).map_or(Ok(default), |text| text.parse::<u64>());
     let size = Size {
         months: number(1, 6)?.try_into()?,

@@ -1,14 +1,14 @@
 //! Measures CDR searches, traffic reports and the call history over HTTP, and the Raft commits that run beside the
 //! first two. Prints one JSON line.
 //!
-//! `cargo run --release -p tandem-api --example reports [CDRS] [CSV_FILE | --reconcile | --queues CSV_FILE]`
+//! `tandem-bench reports [CDRS] [CSV_FILE | --reconcile | --queues CSV_FILE]`
 //!
 //! One node holds a month of CDRs from 100 tenants. `CSV_FILE` gets their export, for a peer to load. With
 //! `--reconcile`, it measures the check of a carrier's bill of that many calls instead. With `--queues`, it
 //! measures the reports of a call centre that has that many calls in a year.
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a benchmark")]
 
-#[path = "../tests/node/mod.rs"]
+#[path = "../../api/tests/node/mod.rs"]
 mod node;
 
 use std::time::{Duration, Instant};
@@ -21,13 +21,9 @@ use tandem_state::{CallDirection, Cdr, Command, Principal, TenantId};
 const MONTH: &str = "since=2026-11-01T05:00:00Z&until=2026-11-30T05:00:00Z";
 const ROUNDS: usize = 9;
 
-/// The allocator of a node. The speed of the index depends on it.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 #[tokio::main]
-async fn main() {
-    let mut args = std::env::args().skip(1);
+pub(crate) async fn main() {
+    let mut args = crate::arguments();
     let count: u64 = args.next().map_or(1_000_000, |text| text.parse().unwrap());
     let file = args.next();
     if file.as_deref() == Some("--reconcile") {

@@ -8,7 +8,7 @@ use tandem_cluster::{Cluster, NodeConfig, RaftRole, init, join};
 use tandem_state::config::Limits;
 use tandem_state::{Command, Principal, Role};
 
-use super::support::{self, Failed};
+use crate::support::{self, Failed};
 
 /// `DATA LISTEN ADVERTISE`; the first line on stdin is `first`, `again`, or a join token.
 pub(crate) fn run(mut args: impl Iterator<Item = String>) -> Result<(), Failed> {

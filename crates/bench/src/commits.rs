@@ -1,23 +1,22 @@
 //! Measures durable commits per second of three local nodes with 1, 16 and 256 writers. Prints one JSON line.
 //!
-//! `cargo run --release -p tandem-cluster --example commits [seconds-per-step] [directory]`
+//! `tandem-bench commits [seconds-per-step] [directory]`
 //!
 //! The nodes share one process, and each has its own files, sockets and runtime. Writers are spread over all nodes and
 //! wait for each outcome. `cpu_s_per_1000` covers the whole process, including the load generator.
-
-mod support;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use support::Failed;
 use tandem_cluster::{Cluster, init, join};
 use tandem_state::{ClusterTime, Command, Principal, Role, TenantId};
 
-fn main() -> Result<(), Failed> {
-    let mut args = std::env::args().skip(1);
+use crate::support::{self, Failed};
+
+pub(crate) fn main() -> Result<(), Failed> {
+    let mut args = crate::arguments();
     let seconds = args.next().map_or(Ok(5), |text| text.parse::<u64>())?;
     let scratch = tempfile::tempdir()?;
     let directory = args.next().map_or_else(|| scratch.path().to_owned(), PathBuf::from);

@@ -1,7 +1,7 @@
 //! Measures sessions in which Tandem relays, generates, decodes or transcodes audio: CPU seconds per minute of each
 //! kind, without system calls. Prints one JSON object.
 //!
-//! `cargo run --release -p tandem-media --example sessions`
+//! `tandem-bench sessions`
 #![allow(clippy::print_stdout, clippy::expect_used, reason = "a benchmark prints its results, or fails")]
 
 use std::net::SocketAddr;
@@ -150,7 +150,7 @@ fn conference(codec: &str, members: usize) -> f64 {
     cpu_seconds() - began
 }
 
-fn main() {
+pub(crate) fn main() {
     let caller = EndId(0);
     // The built-in prompts are wideband.
     let prompt = Audio { band: Band::Wide, samples: (0..16_000).map(|at| at % 1_000).collect() };

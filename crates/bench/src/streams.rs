@@ -1,4 +1,4 @@
-//! Measures the delay that a node adds to audio streams: `streams NODE CALLS SECONDS PID`. One line of JSON.
+//! Measures the delay that a node adds to audio streams: `tandem-bench streams NODE CALLS SECONDS PID`. One line of JSON.
 //!
 //! Callers on a trunk from 127.0.0.41 dial +15550100, whose call flow must stream to `ws://127.0.0.41:8765`. Each frame
 //! starts with the time at which it was sent. The bot answers each frame with one of its own, and pauses for 0.2 s in
@@ -123,8 +123,8 @@ fn summary(delays: &Mutex<Vec<u64>>) -> Value {
     json!({"frames": delays.len(), "p50_ms": ms(50), "p99_ms": ms(99), "max_ms": ms(100)})
 }
 
-fn main() {
-    let arguments: Vec<String> = std::env::args().skip(1).collect();
+pub(crate) fn main() {
+    let arguments: Vec<String> = crate::arguments().collect();
     let [node, calls, seconds, pid] =
         <[String; 4]>::try_from(arguments).expect("usage: streams NODE CALLS SECONDS PID");
     let (calls, seconds): (usize, u32) = (calls.parse().expect("CALLS"), seconds.parse().expect("SECONDS"));

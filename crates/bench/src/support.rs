@@ -1,5 +1,4 @@
 //! Shared by the benchmarks: the configuration of a local node, and command builders.
-#![allow(dead_code, reason = "each program uses a part of it")]
 
 pub(crate) mod calls;
 

@@ -2,7 +2,7 @@
 //! its response before it writes again. The gRPC client is hand-written: `PutRequest` has two fields, and 64 writers
 //! share one HTTP/2 connection.
 //!
-//! `etcd_commits ENDPOINT WRITERS SECONDS VALUE_BYTES` prints one line of JSON.
+//! `tandem-bench etcd_commits ENDPOINT WRITERS SECONDS VALUE_BYTES` prints one line of JSON.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use h2::client::SendRequest;
@@ -12,8 +12,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn main() -> Result<(), Error> {
-    let arguments: Vec<String> = std::env::args().skip(1).collect();
+pub(crate) async fn main() -> Result<(), Error> {
+    let arguments: Vec<String> = crate::arguments().collect();
     let [endpoint, writers, seconds, bytes] = arguments.as_slice() else {
         return Err(Error::other("usage: etcd_commits ENDPOINT WRITERS SECONDS VALUE_BYTES"));
     };

@@ -1,6 +1,6 @@
 //! Measures how long a three-node cluster accepts no writes after its leader is killed. Prints one JSON line.
 //!
-//! `cargo run --release -p tandem-cluster --example failover [KILLS] [DELAY_MS]`
+//! `tandem-bench failover [KILLS] [DELAY_MS]`
 //!
 //! Each node is a separate process on 127.0.0.1. Right after `kill -9` of the leader, a write is proposed on a
 //! survivor; the result is the time from the kill to that commit. The killed node is restarted and must catch up before
@@ -9,8 +9,6 @@
 
 mod link;
 mod node;
-#[path = "../support/mod.rs"]
-mod support;
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
@@ -18,10 +16,11 @@ use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use link::Link;
-use support::Failed;
 
-fn main() -> Result<(), Failed> {
-    let mut args = std::env::args().skip(1);
+use crate::support::Failed;
+
+pub(crate) fn main() -> Result<(), Failed> {
+    let mut args = crate::arguments();
     let first = args.next().unwrap_or_else(|| "100".into());
     if first == "node" {
         return node::run(args);
@@ -134,6 +133,7 @@ impl Node {
     fn start(&mut self, token: &str) -> Result<(), Failed> {
         self.link.open()?;
         let mut child = Command::new(std::env::current_exe()?)
+            .arg("failover")
             .args(["node".as_ref(), self.data.as_os_str()])
             .args([self.link.listen().to_string(), self.link.advertise().to_string()])
             .stdin(Stdio::piped())

@@ -10,8 +10,8 @@ use tandem_state::config::{ConfigChange, Issuer, Plan, RateDeck, Tenant};
 use tandem_state::nodes::clock::TimeStep;
 use tandem_state::{Command, TenantId};
 
+use super::{DAY_MS, MONTH_DAYS, commit};
 use crate::support::{Failed, extensions};
-use crate::{DAY_MS, MONTH_DAYS, commit};
 
 /// The tenants in one command.
 const BATCH: usize = 20;
