@@ -2,7 +2,7 @@
 # Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
 # docs/internals/benchmarks.md.
 #
-#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register idle calls ladder sustained tenants relay browser media streams commits failover detection binary avalanche storage scrub lists reports queues import"  a part
+#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register idle calls ladder sustained tenants relay browser media streams commits failover takeover detection binary avalanche storage scrub lists reports queues import"  a part
 #
 #   BENCH_BIN=DIR  programs other than those in target/release
 #
@@ -19,7 +19,7 @@ export PATH=$PATH:/usr/sbin:/sbin
 target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=${BENCH_BIN:-$target/release}
 phones=$bin/tandem-phones
-only=${BENCH_ONLY:-register idle calls ladder sustained tenants relay browser media streams commits failover detection binary avalanche storage scrub lists reports queues import}
+only=${BENCH_ONLY:-register idle calls ladder sustained tenants relay browser media streams commits failover takeover detection binary avalanche storage scrub lists reports queues import}
 rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
 if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
 
@@ -462,16 +462,6 @@ bench_failover() {
     done
 }
 
-# The machine of 100 calls falls silent, with fast detection and without.
-bench_detection() {
-    local fast fault role one
-    for fast in true false; do for fault in freeze cable; do for role in follower leader; do
-        say "$fault of a $role, fast detection $fast"
-        one=$(tests/bench/detection.sh "$bin" $fault $role $fast) || { say "that run failed"; continue; }
-        for figure in median max; do take "$one" detection/$fast/$fault/$role/$figure ".${figure}_ms"; done
-    done; done; done
-}
-
 # The memory of a node of the plain demo, which has a few extensions and no phones.
 idle_memory() {
     local status
@@ -692,6 +682,7 @@ bench_import() {
     done
 }
 
+. tests/bench/gaps.sh
 . tests/bench/provider/part.sh
 
 began=$(date +%s)
