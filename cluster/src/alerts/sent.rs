@@ -97,6 +97,14 @@ impl SentAlerts {
         rows.put(recipient, alert.clone(), is_open, sent_ms);
     }
 
+    /// Takes an alert for sent as raised, unless a row tells what was sent. Any other node's row overrides this one.
+    pub fn presume_raised(&self, recipient: &str, alert: &Alert) {
+        let mut rows = self.rows();
+        if rows.sent_ms(recipient, alert) == 0 {
+            rows.put(recipient, alert.clone(), true, 1);
+        }
+    }
+
     /// The first rows that this node has stored after the sequence number `after`.
     pub(crate) fn page(&self, after: u64) -> Vec<PeerRow> {
         let rows = self.rows();

@@ -170,6 +170,21 @@ fn a_new_leader_repeats_no_alert_and_clears_those_of_the_dead_one() {
 }
 
 #[test]
+fn the_end_of_an_alert_is_sent_after_all_nodes_have_restarted() {
+    let demo = Demo::start();
+    let on_call = OnCall::start(&demo);
+    assert_eq!(demo.fault(2, "disk free 1900"), "done");
+    on_call.await_notice("alert.raised", "disk_low", "n2");
+    eventually(PATIENCE, "the alert is in the history", || {
+        demo.items(1, "/v1/alerts/history").into_iter().find(|one| one["kind"] == "disk_low")
+    });
+
+    demo.kill_watchdogs(&[1, 2, 3]);
+    (1..=3).for_each(|node| demo.restart(node));
+    on_call.await_notice("alert.cleared", "disk_low", "n2");
+}
+
+#[test]
 fn a_cluster_whose_nodes_are_all_drained_raises_an_alert() {
     let demo = Demo::start();
     ["n1", "n2", "n3"].into_iter().for_each(|node| run(&demo, 1, &["node", "drain", node]));

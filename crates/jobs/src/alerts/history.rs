@@ -9,8 +9,9 @@ use tandem_state::Command;
 use tandem_state::alerts::log::{AlertAction, AlertRecord, RECORDS_MAX};
 use tandem_state::alerts::{Alert, AlertKey, legacy};
 use tandem_state::bounds::ACTION_MAX;
+use tokio::time::Instant;
 
-use super::Alerting;
+use super::{Alerting, recipients};
 use crate::runner::{Failure, Job};
 
 /// The most alerts in one command.
@@ -19,11 +20,12 @@ const REPORTED_MAX: usize = 100;
 pub(crate) struct History {
     alerting: Arc<Alerting>,
     unwritten: Mutex<BTreeMap<AlertKey, AlertRecord>>,
+    started: Instant,
 }
 
 impl History {
     pub(crate) fn new(alerting: Arc<Alerting>) -> History {
-        History { alerting, unwritten: Mutex::default() }
+        History { alerting, unwritten: Mutex::default(), started: Instant::now() }
     }
 
     fn unwritten(&self) -> MutexGuard<'_, BTreeMap<AlertKey, AlertRecord>> {
@@ -51,6 +53,23 @@ impl History {
         }
         open.into_iter().filter(|(_, alert)| changes.cleared.contains(alert)).map(|(id, _)| id).collect()
     }
+
+    /// Nodes that restart together forget what they have sent. The history still has the alerts from before, so that the
+    /// recipients learn of their end.
+    fn recall_sent(&self, ended: &[u64]) {
+        let cluster = self.alerting.egress.cluster();
+        let (view, now) = (cluster.view(), cluster.now());
+        let is_earlier =
+            |one: &AlertRecord| Duration::from_millis(now.since_ms(one.raised)) > self.started.elapsed();
+        let earlier = view.alert_log.open().filter(|(id, one)| ended.contains(id) && is_earlier(one));
+        for alert in earlier.filter_map(|(_, one)| one.alert()) {
+            if view.alert_log.silence_of(&alert, now).is_none() {
+                recipients(&view)
+                    .iter()
+                    .for_each(|to| self.alerting.sent().presume_raised(&to.name(), &alert));
+            }
+        }
+    }
 }
 
 impl Job for History {
@@ -68,6 +87,7 @@ impl Job for History {
 
     async fn run(&self, (): &(), _: u32) -> Result<(), RemoteError> {
         let cleared = self.compare();
+        self.recall_sent(&cleared);
         let (keys, raised): (Vec<AlertKey>, Vec<AlertRecord>) =
             self.unwritten().iter().take(REPORTED_MAX).map(|(key, one)| (key.clone(), one.clone())).unzip();
         let report = Command::Alerts(Box::new(AlertAction::Report { raised, cleared }));
