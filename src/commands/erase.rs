@@ -79,6 +79,7 @@ async fn erase(client: Client, person: &PersonArgs, waits: bool) -> anyhow::Resu
 
 fn describe(data: &PersonalDataView) -> String {
     let at_least = |count: u64| if data.is_complete { count.to_string() } else { format!("{count} or more") };
+    let of_opt_outs = if data.keeps_sms_opt_outs { "keep, so that the number gets no SMS" } else { "delete" };
     let rows = [
         ("CDRs", at_least(data.cdrs), "blank the number and name; times and amounts stay"),
         ("events", at_least(data.events), "blank the number and name"),
@@ -89,7 +90,7 @@ fn describe(data: &PersonalDataView) -> String {
         ("recordings", data.recordings.to_string(), "delete, with transcripts"),
         ("contacts", data.contacts.to_string(), "delete"),
         ("scheduled calls", data.scheduled_calls.to_string(), "delete"),
-        ("SMS opt-outs", data.sms_opt_outs.to_string(), "keep, so that the number gets no SMS"),
+        ("SMS opt-outs", data.sms_opt_outs.to_string(), of_opt_outs),
     ];
     let rows = rows.into_iter().map(|(what, count, effect)| [what.to_owned(), count, effect.to_owned()]);
     let mut text = format!("number: {}\n", data.number);

@@ -14,6 +14,7 @@ function rowsOf(data: PersonalData) {
     more: !data.is_complete,
   });
   const stored = (label: string, count: number, effect = t("Deleted")) => ({ label, count, effect, more: false });
+  const ofOptOuts = data.keeps_sms_opt_outs ? t("Kept, so that the number gets no SMS") : t("Deleted");
   const rows = [
     archived("CDRs", data.cdrs, t("Number and name removed; times and amounts stay")),
     archived(t("Events"), data.events, t("Number and name removed")),
@@ -24,7 +25,7 @@ function rowsOf(data: PersonalData) {
     stored(t("Recordings"), data.recordings, t("Deleted, with transcripts")),
     stored(t("Contacts"), data.contacts),
     stored(t("Scheduled calls"), data.scheduled_calls),
-    stored(t("SMS opt-outs"), data.sms_opt_outs, t("Kept, so that the number gets no SMS")),
+    stored(t("SMS opt-outs"), data.sms_opt_outs, ofOptOuts),
     stored(t("Console users"), data.users.length),
     stored(t("Extension"), Number(data.is_extension), t("Stays in service, without its name and personal settings")),
     stored(t("Extensions in the trash"), data.deleted_extensions, t("Name and personal settings removed")),

@@ -8,7 +8,7 @@ mod blank;
 mod erasure;
 mod expiry;
 mod holdings;
-mod legacy;
+pub mod legacy;
 mod person;
 pub(crate) mod retention;
 #[cfg(test)]

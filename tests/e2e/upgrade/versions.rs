@@ -122,6 +122,21 @@ fn the_apply_version_advances_after_the_last_upgrade_and_then_rejects_older_node
 }
 
 #[test]
+fn the_preview_of_an_erasure_tells_what_the_active_version_does_to_an_sms_opt_out() {
+    for (version, is_kept) in [(5, false), (6, true)] {
+        let demo = Demo::start_new_with_env(subnet(), &release_with_apply_version(version));
+        await_apply_version(&demo, 1, version);
+        let entry = "/v1/tenants/acme/sms-opt-outs/+447700900123";
+        assert_eq!(demo.request(1, "PUT", entry, "").unwrap().0, 200);
+        let (code, shown, error) =
+            demo.cli(1, &["erase", "--tenant", "acme", "--number", "+447700900123", "--yes"]);
+        assert_eq!(code, 0, "{error}");
+        assert_eq!(shown.contains("keep, so that the number gets no SMS"), is_kept, "{shown}");
+        assert_eq!(demo.get(1, entry).unwrap().0 == 200, is_kept);
+    }
+}
+
+#[test]
 fn a_held_version_lets_the_nodes_go_back_to_the_previous_release_until_it_is_raised() {
     let previous = release_with_apply_version(NEWER - 1);
     let demo = Demo::start_new_with_env(subnet(), &previous);

@@ -56,11 +56,15 @@ pub struct PersonalDataView {
     #[serde(default)]
     #[schema(required = true)]
     pub deleted_extensions: u64,
-    /// SMS opt-outs. Entries of the opt-out list. An erasure keeps them, so that the number gets no further SMS.
-    /// Example: `0`.
+    /// SMS opt-outs. Entries of the opt-out list. Example: `0`.
     #[serde(default)]
     #[schema(required = true)]
     pub sms_opt_outs: u64,
+    /// Keeps SMS opt-outs. Whether an erasure keeps those entries, so that the number gets no further SMS. False before
+    /// state machine version 6.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub keeps_sms_opt_outs: bool,
 }
 
 /// The erasure of one person's data. It does not show who that was.

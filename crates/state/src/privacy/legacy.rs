@@ -9,5 +9,5 @@ crate::before_version! { 5:
 
 crate::before_version! { 6:
     /// An erasure deletes the person's SMS opt-out.
-    pub(super) fn lifts_opt_outs;
+    pub fn lifts_opt_outs;
 }

@@ -91,6 +91,7 @@ fn of_state(view: &State, person: &Person) -> PersonalDataView {
         scheduled_calls: held.scheduled_calls.len() as u64,
         deleted_extensions: deleted.len() as u64,
         sms_opt_outs: held.sms_opt_outs.len() as u64,
+        keeps_sms_opt_outs: !tandem_state::privacy::legacy::lifts_opt_outs(view),
         ..PersonalDataView::default()
     }
 }
