@@ -70,7 +70,7 @@ suite_faults() {
 # Each kill must be followed by a commit, and the killed node must catch up. Most leaders are replaced on notice of
 # their death, in some 30 ms; an ordinary election takes 640.
 leader_kills() {
-    develop build --quiet --workspace --bin tandem-bench --features tandem-bench/bench &&
+    develop build --quiet --workspace --bins --features tandem-bench/bench &&
         timeout --foreground -k 10 1800 "$debug/tandem-bench" failover 200 | tee "$work/kills" &&
         [[ $(<"$work/kills") =~ \"median_ms\":([0-9]+) ]] && ((BASH_REMATCH[1] < 300))
 }
