@@ -9,6 +9,10 @@ console_tests='test(/^console::/)'
 upgrade_tests='test(/^upgrade::/)'
 interop_tests='test(/::(softphones|acme|object_stores|postgres_feed)::|::(linphone|tryton|whisper|pipecat)/)'
 
+# `make test` leaves these to the suite `sim`. They take over a fifth of the time of all unit tests and simulations.
+large_tests='test(/_of_many_extensions_|_with_thousands_of_callers|^mutated_exports_|^a_lease_that_is_counted_/)
+    | test(/::a_kill_or_a_drain_changes_no_transfer|::a_transfer_is_made_whole_/)'
+
 # These fault scripts have more load than the development build carries.
 load_scripts=(four-hundred hundred-drain strangers)
 
@@ -79,9 +83,10 @@ suite_sim() {
     local generators='test(/::features_work_in_any_combination|::the_books_of_any_year|^all_invariants_hold_on_real/)'
     local -x TANDEM_ALL_CASES=1 CALL_SEEDS=${CALL_SEEDS:-$(our_seeds 50000)} \
         BOOKS_SEEDS=${BOOKS_SEEDS:-$(our_seeds 20000)} NODES_SEEDS=${NODES_SEEDS:-$(our_seeds 400)}
-    build -p tandem -p tandem-encoding -p tandem-chaos -p tandem-state --lib --test nodes --test raft_log
+    console/build.sh || exit 2
+    build --workspace --lib --bins --tests
     check "simulations" nextest --partition "slice:$shard/$shards" \
-        -E "(package(tandem-chaos) | binary(raft_log)) & not $generators"
+        -E "(package(tandem-chaos) | binary(raft_log) | $large_tests) & not $generators"
     check "generators" nextest --no-capture -E "$generators"
 }
 
