@@ -259,7 +259,7 @@ bench_ladder() {
 sustain() { # sustain WHO TARGET PID
     local rate one settle_s=35 measured_s=$((2 * step_s))
     "$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --fresh --target "$2" >/dev/null
-    for rate in 400 800; do
+    for rate in 200 400; do
         say "$1, $rate calls per second, sustained"
         { sleep $settle_s && "$phones" measure --pid "$3" --seconds $measured_s; } >"$work/measured" &
         one=$(step_s=$((settle_s + measured_s + 5)) offer $rate --target "$2")
