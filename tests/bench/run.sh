@@ -219,6 +219,13 @@ bench_calls() {
     stop "$tandem"
 }
 
+# register_callees TARGET: the phones obey Retry-After. One that is missing would count as failed calls at every rate.
+register_callees() {
+    local one
+    one=$("$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --avalanche --target "$1")
+    jq -e '.registered == 3000 and .failed == 0' <<<"$one" >/dev/null || { say "not all callees are registered: $one"; exit 1; }
+}
+
 rates="200 400 600 800 1200 1600 2400 3200 4800"
 # offer RATE ARGUMENT...: half-second calls for $step_s seconds, between phones that are registered already.
 offer() {
@@ -228,7 +235,7 @@ offer() {
 
 climb() { # climb WHO TARGET PID: each rate in turn, up to four times the highest without failures
     local rate one clean=0
-    "$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --fresh --target "$2" >/dev/null
+    register_callees "$2"
     for rate in $rates; do
         [ "$clean" = 0 ] || [ "$rate" -le $((4 * clean)) ] || break
         say "$1, $rate calls per second"
@@ -258,7 +265,7 @@ bench_ladder() {
 
 sustain() { # sustain WHO TARGET PID
     local rate one settle_s=35 measured_s=$((2 * step_s))
-    "$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --fresh --target "$2" >/dev/null
+    register_callees "$2"
     for rate in 200 400; do
         say "$1, $rate calls per second, sustained"
         { sleep $settle_s && "$phones" measure --pid "$3" --seconds $measured_s; } >"$work/measured" &
@@ -299,7 +306,7 @@ bench_tenants() {
     local one count have first
     for _ in $(seq "$rounds"); do
         tandem_up
-        "$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --fresh --target 127.0.40.1:5060 >/dev/null
+        register_callees 127.0.40.1:5060
         add_tenants 0 1 400 '{"calls_per_second": 20}'
         local noisy=(--local 127.0.0.42:5099 --domain t0.example --count 200 --target 127.0.40.1:5060)
         "$phones" register "${noisy[@]}" --first 1200 --rate 1000 --fresh >/dev/null
