@@ -309,7 +309,7 @@ bench_tenants() {
         register_callees 127.0.40.1:5060
         add_tenants 0 1 400 '{"calls_per_second": 20}'
         local noisy=(--local 127.0.0.42:5099 --domain t0.example --count 200 --target 127.0.40.1:5060)
-        "$phones" register "${noisy[@]}" --first 1200 --rate 1000 --fresh >/dev/null
+        sound Tandem "$("$phones" register "${noisy[@]}" --first 1200 --rate 1000 --avalanche)"
         say "a tenant within its limit, and at ten times its limit"
         for count in 20 200 20 200 20 200; do
             start noisy.log "$phones" calls "${noisy[@]}" --no-register --hold 0.5 --rate $count --calls $((count * step_s))
