@@ -31,7 +31,7 @@ position in `X-Tandem-Applied`.
 - **Warnings.** A write that leaves a [reference](../guide/tenants.md#references-between-resources) without a \
 target succeeds, and its response has an `X-Tandem-Warning` header for each such reference.
 - **Pages.** A list is returned as `{\"items\": [...], \"next_cursor\": ...}`. `next_cursor` is `null` on the last page. \
-A list with `sort` is paged by position, so a change between two pages can repeat or skip an item.
+A page continues after the last row of the previous one, also with `sort`.
 
 Most reads accept `at_least` and `consistent`, the writes of single resources accept the two headers, and \
 lists accept the other parameters below:";
