@@ -159,3 +159,95 @@ impl Node {
             .map_err(|_| "no leader committed it in time".to_owned())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use tandem_state::config::{ConfigChange, Tenant};
+    use tandem_state::*;
+
+    use super::*;
+
+    const OWNER: NodeId = NodeId(1);
+    const IDLE: NodeId = NodeId(2);
+    const FIRST: Incarnation = Incarnation(1);
+
+    fn apply(state: &mut State, node: NodeId, command: Command) {
+        let origin = Origin { node, incarnation: FIRST, seq: state.position + 1, low_water: 0 };
+        let proposal = Proposal { origin, principal: Principal::Node(node), idempotency: None, command };
+        let batch = Batch { stamp: ClusterTime(1_000), proposals: vec![proposal] };
+        let applied = state.apply(state.position + 1, &batch);
+        assert!(applied.outcomes[0].is_ok(), "{applied:?}");
+    }
+
+    fn start(state: &mut State, id: NodeId) {
+        let node = NodeRecord {
+            id,
+            name: format!("n{}", id.0),
+            site: "east".into(),
+            role: Role::Full,
+            incarnation: FIRST,
+            epoch: NodeEpoch(1),
+            cluster_address: format!("127.0.0.{}:7400", id.0),
+            sip_advertise: format!("127.0.0.{}", id.0),
+            api_url: format!("http://127.0.0.{}:8080", id.0),
+            version: "1.0.0".into(),
+            apply_version: 1,
+            draining: false,
+            drain_reason: String::new(),
+            phone_access: None,
+        };
+        apply(state, id, Command::NodeStarted { node });
+        let mark = DiskProgress::default();
+        apply(state, id, Command::Renew { node_epoch: NodeEpoch(1), attempt: 1, lease_ms: 1_800, mark });
+    }
+
+    fn create_call(state: &mut State, owner: NodeId) {
+        let tenant = Tenant {
+            name: "acme".into(),
+            domain: "acme.example".into(),
+            timezone: "UTC".into(),
+            currency: "GBP".into(),
+            ..Tenant::default()
+        };
+        apply(state, owner, Command::Configure { changes: vec![ConfigChange::tenant(tenant)] });
+        let party = |number: &str| Party { number: number.into(), name: String::new() };
+        let attempt = Attempt {
+            number: 1,
+            to: party("102"),
+            start: state.time,
+            answer: None,
+            end: None,
+            quality: None,
+            trunk: String::new(),
+            by: None,
+            charge: None,
+            carriers: Vec::new(),
+        };
+        let call = NewCall {
+            id: CallId(1),
+            interaction: InteractionId(1),
+            tenant: TenantId(1),
+            owner,
+            direction: CallDirection::Internal,
+            from: party("101"),
+            to: party("102"),
+            start: state.time,
+            program: Program { flow: String::new(), path: Vec::new(), recordings_done: 0, payer: None },
+            change: CallChange { attempts: vec![attempt], ..CallChange::default() },
+        };
+        apply(state, owner, Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None });
+    }
+
+    #[test]
+    fn of_two_dead_nodes_the_one_without_calls_loses_its_lease_first() {
+        let mut state = State::default();
+        start(&mut state, OWNER);
+        start(&mut state, IDLE);
+        create_call(&mut state, OWNER);
+        let deaths = BTreeMap::from([(OWNER, FIRST), (IDLE, FIRST)]);
+
+        assert_eq!(next_lease_to_end(&state, &deaths), Some(IDLE));
+        apply(&mut state, OWNER, Command::EndLease { node: IDLE, epoch: NodeEpoch(1), incarnation: FIRST });
+        assert_eq!(next_lease_to_end(&state, &deaths), Some(OWNER));
+    }
+}
