@@ -90,7 +90,11 @@ fn leader_and_owner_die_together() {
         pids.into_iter().for_each(|pid| demo.await_exit(pid));
     });
     assert_calls_survived(&demo, &report, &[3, 4, 5], 1, Duration::from_millis(3_000));
-    assert_eq!(cdr_epochs(&demo, 3), [2; CALLS]);
+    let takeovers = [3, 4, 5].map(|node| demo.metric(node, "tandem_calls_taken_over_total").unwrap_or(0.0));
+    assert_eq!(takeovers.iter().sum::<f64>(), CALLS as f64, "each call resumes once: {takeovers:?}");
+    // If the owner's exit notice is committed before the other one arrives, the calls pass through the dead leader.
+    let epochs = cdr_epochs(&demo, 3);
+    assert!(epochs == [2; CALLS] || epochs == [3; CALLS], "{epochs:?}");
 }
 
 /// A node that joins under load receives all calls, and takes over those of the next node that dies.
