@@ -171,6 +171,12 @@ impl Endpoint {
         let picked_up = call::leg_of_pickup(ctx.view, message).filter(|_| !is_cancel);
         match (call::call_of_invite(ctx.view, message), picked_up) {
             (None, Some((call, _))) if call.owner != ctx.node() => MessageOwner::At(call.owner),
+            // A link that still rings has no answer to repeat.
+            (None, Some((call, leg)))
+                if linked_calls::is_loopback_flow(flow) && !call.bridge.contains_key(&leg) =>
+            {
+                MessageOwner::Drop
+            }
             (None, Some((_, leg))) if has_leg(&leg) => MessageOwner::Leg(leg),
             (None, None) => match feature_codes::pickup_call_of(ctx.view, flow, message)
                 .or_else(|| Some(linked_calls::replaced_leg(ctx.view, message)?.0))

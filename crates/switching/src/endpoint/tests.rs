@@ -294,3 +294,25 @@ fn the_response_to_a_bye_ends_its_transaction_although_the_call_began_at_another
     harness.handle(response());
     assert_eq!(later(&mut harness), Vec::<String>::new());
 }
+
+/// In a semi-attended transfer, a link replaces the consultation call's caller, and stays unanswered.
+#[test]
+fn a_ringing_links_retransmitted_invite_is_no_new_request() {
+    let loopback = Flow { remote: flow(0).local, ..flow(0) };
+    let invite = "INVITE sip:103@127.0.0.1:5060 SIP/2.0\r\nVia: SIP/2.0/UDP 127.0.0.1;branch=z9hG4bKl\r\n\
+         From: <sip:101@acme.example>;tag=a\r\nTo: <sip:103@acme.example>\r\nCall-ID: link\r\n\
+         CSeq: 65537 INVITE\r\nReplaces: gone;to-tag=b;from-tag=c\r\nContent-Length: 0\r\n\r\n";
+    let retransmit_to_call_of = |owner: u64| {
+        let mut harness = Harness::new(owner);
+        let calls = harness.state.calls.edit();
+        let link = calls.legs.get_mut(&LEG).unwrap();
+        (link.direction, link.flow) = (tandem_state::LegDirection::In, loopback.clone());
+        (link.dialog.call_id, link.dialog.remote_cseq) = ("link".into(), 65_537);
+        link.dialog.remote = "<sip:101@acme.example>;tag=a".into();
+        calls.by_sip_call_id.insert(("link".into(), LEG), ());
+        let message = Message::parse(invite.into()).unwrap();
+        harness.handle(Input::Received { flow: loopback.clone(), message })
+    };
+    assert_eq!(retransmit_to_call_of(2), ["INVITE for n2"]);
+    assert_eq!(retransmit_to_call_of(1), Vec::<String>::new(), "a successor has yet to adopt the INVITE");
+}

@@ -25,6 +25,7 @@ use crate::call::setup::CSEQ_BLOCK;
 use crate::call::signalling::dial::Dialling;
 use crate::call::{Call, Creation, Effect, Monitoring, Output, Phase, Settings};
 use crate::endpoint::dialog::DialogId;
+use crate::features::linked_calls::is_loopback_flow;
 use crate::machine::Now;
 use crate::routing::caller_id;
 use crate::routing::trunks::TrunkLine;
@@ -351,7 +352,7 @@ pub fn call_of_invite<'a>(view: &'a State, request: &Message) -> Option<&'a stat
 }
 
 /// Finds the replicated call and leg that this INVITE to a pickup code, or with `Replaces`, has made. Such an INVITE
-/// is not replicated.
+/// is not replicated. In a semi-attended transfer, a link's leg is there before the answer.
 pub(crate) fn leg_of_pickup<'a>(view: &'a State, invite: &Message) -> Option<(&'a state::Call, LegId)> {
     let call = view.calls.calls_by_sip_call_id(invite.call_id()).next()?;
     let dialled = Uri::parse(invite.request_uri()).ok()?.number()?;
@@ -366,7 +367,7 @@ pub(crate) fn leg_of_pickup<'a>(view: &'a State, invite: &Message) -> Option<(&'
             && leg.dialog.call_id == invite.call_id()
             && leg.dialog.remote_cseq == invite.cseq().number
             && tag == invite.from().tag()
-            && (is_code || call.bridge.contains_key(&leg.id))
+            && (is_code || call.bridge.contains_key(&leg.id) || is_loopback_flow(&leg.flow))
     };
     Some((call, legs_of(view, call).find(is_own)?.id))
 }
