@@ -2,9 +2,34 @@ import { Text } from "@mantine/core";
 import { ChevronRight } from "lucide-react";
 import { Link } from "wouter";
 import { t } from "../i18n";
-import { ErrorAlert, Section, TextLink, formatRelative, useNow, withCode } from "../kit";
-import { Severity, causePath, keyOf, useTopAlerts } from "./alerts";
+import { ErrorAlert, Section, TextLink, formatRelative, useCanOpen, useNow, withCode } from "../kit";
+import { type Alert, Severity, causePath, keyOf, useTopAlerts } from "./alerts";
 import classes from "./dashboard.module.css";
+
+function AlertRow({ alert, now }: { alert: Alert; now: number }) {
+  const canOpen = useCanOpen();
+  const href = causePath(alert);
+  const content = (
+    <>
+      <span className={classes.severity}>
+        <Severity alert={alert} />
+      </span>
+      <Text span size="sm" flex={1}>
+        {withCode(alert.message)}
+      </Text>
+      <Text span size="xs" c="dimmed" visibleFrom="sm">
+        {alert.since && formatRelative(alert.since, now)}
+      </Text>
+    </>
+  );
+  if (!canOpen(href)) return <div className={classes.row}>{content}</div>;
+  return (
+    <Link href={href} className={classes.row}>
+      {content}
+      <ChevronRight size={16} />
+    </Link>
+  );
+}
 
 export function TopAlerts() {
   const { data, error } = useTopAlerts();
@@ -21,18 +46,7 @@ export function TopAlerts() {
     <Section title={t("Alerts")} actions={all}>
       <div>
         {data.items.map((alert) => (
-          <Link key={keyOf(alert)} href={causePath(alert)} className={classes.row}>
-            <span className={classes.severity}>
-              <Severity alert={alert} />
-            </span>
-            <Text span size="sm" flex={1}>
-              {withCode(alert.message)}
-            </Text>
-            <Text span size="xs" c="dimmed" visibleFrom="sm">
-              {alert.since && formatRelative(alert.since, now)}
-            </Text>
-            <ChevronRight size={16} />
-          </Link>
+          <AlertRow key={keyOf(alert)} alert={alert} now={now} />
         ))}
       </div>
     </Section>

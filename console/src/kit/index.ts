@@ -1,4 +1,5 @@
 export { AudioPlayer } from "./AudioPlayer";
+export { useCanOpen } from "./canOpen";
 export { ConfirmButton, ConfirmDialog, RESTORABLE } from "./ConfirmButton";
 export * from "./display";
 export { countryName } from "./form/countryCodes";

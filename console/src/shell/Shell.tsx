@@ -12,6 +12,7 @@ import { toast } from "../kit/toast";
 import { PhoneButton } from "../phone";
 import { Brand } from "./Brand";
 import { GuardedRouter } from "./GuardedRouter";
+import { LinkAccess } from "./LinkAccess";
 import { Pages } from "./Pages";
 import { SearchButton } from "./SearchButton";
 import { Sidebar } from "./Sidebar";
@@ -110,7 +111,9 @@ export function Shell({ onExpired }: { onExpired: () => void }) {
   }, []);
   return (
     <GuardedRouter>
-      <Layout />
+      <LinkAccess>
+        <Layout />
+      </LinkAccess>
       <Suspense>
         <PasswordPrompt />
       </Suspense>

@@ -102,3 +102,22 @@ test("an alert on calls leads to its trunk, and a failed emergency call has no s
   await expect(page.getByRole("link", { name: "Calls without audio" })).toHaveAttribute("href", "/cluster");
   await expect(page.getByRole("row", { name: "Emergency call failed" }).getByRole("button")).toHaveText("Acknowledge");
 });
+
+test("an alert leads only to a page that the role can open", async ({ page, logIn }) => {
+  const tenant = await makeTenant();
+  const items = [
+    { kind: "audio_at_risk", subject: "n1", message: "Node n1 is slow" },
+    { kind: "invoice_overdue", subject: tenant, tenant, message: "Invoice 7 is unpaid" },
+  ].map((alert) => ({ id: 1, severity: "warning", ...alert }));
+  await page.route("**/v1/alerts?*", (route) => route.fulfill({ json: { items } }));
+  const link = (name: string) => page.getByRole("main").getByRole("link", { name });
+  await logIn("billing", { path: "/alerts" });
+  await expect(link("Invoice overdue")).toHaveAttribute("href", `/t/${tenant}?tab=invoices`);
+  await expect(page.getByRole("row", { name: "Audio at risk" })).toBeVisible();
+  await expect.soft(link("Audio at risk")).toHaveCount(0);
+
+  await page.getByRole("link", { name: "Dashboard" }).click();
+  await expect(link("Invoice 7 is unpaid")).toBeVisible();
+  await expect(page.getByText("Node n1 is slow")).toBeVisible();
+  await expect(link("Node n1 is slow")).toHaveCount(0);
+});

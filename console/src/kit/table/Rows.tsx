@@ -3,6 +3,7 @@ import { ArrowDown, ArrowUp, ChevronsUpDown } from "lucide-react";
 import type { MouseEvent, ReactNode } from "react";
 import { Link } from "wouter";
 import { t } from "../../i18n";
+import { useCanOpen } from "../canOpen";
 import { orDash } from "../display";
 import { NO_VALUE } from "../format";
 import { useNavigate } from "../hooks";
@@ -23,7 +24,7 @@ export interface RowsProps<Row> {
   label: string;
   columns: (Column<Row> | false)[];
   rowKey: (row: Row) => string | number | undefined;
-  /** The row's detail page. The first cell becomes the link. */
+  /** The row's detail page. The first cell becomes the link, if the user can open that page. */
   rowHref?: (row: Row) => string | undefined;
   /** Opens the row in a dialog. The first cell becomes the button. */
   onRowClick?: (row: Row) => void;
@@ -111,6 +112,11 @@ function BodyRow<Row>({
 export function Rows<Row>({ rows, sort, onSort, ...props }: RowsProps<Row> & Sorting & { rows: Row[] }) {
   const { label, rowKey, rowHref, onRowClick } = props;
   const columns = props.columns.filter((column) => column !== false);
+  const canOpen = useCanOpen();
+  const hrefOf = (row: Row) => {
+    const href = rowHref?.(row);
+    return href && canOpen(href) ? href : undefined;
+  };
   return (
     <div className="table-scroll" tabIndex={0} role="group" aria-label={t("{label} table", { label })}>
       <Table className="data-table" aria-label={label}>
@@ -127,7 +133,7 @@ export function Rows<Row>({ rows, sort, onSort, ...props }: RowsProps<Row> & Sor
               key={rowKey(row) ?? index}
               row={row}
               columns={columns}
-              href={rowHref?.(row)}
+              href={hrefOf(row)}
               open={onRowClick && (() => onRowClick(row))}
             />
           ))}
