@@ -25,6 +25,11 @@ bool confine(void);
 /* terminal.c: talks to the other machine by standard input and output, until the fax or the call is over. */
 void converse(struct fax *fax);
 
+/* repeats.c: prepares a receiver for a frame of this type, and keeps it waiting for a command that was garbled. */
+struct t30_state_s;
+void accept_repeat(struct t30_state_s *t30, int type);
+void await_repeat(struct t30_state_s *t30);
+
 /* pages.c: makes TIFFs in fine and standard resolution of FOLDER/page-*.pbm, and a PDF of a TIFF. Both give the count
  * of pages; 0: they failed. */
 int gather(const char *folder, const char *fine, const char *standard);

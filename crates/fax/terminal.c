@@ -106,6 +106,8 @@ static void see_frame(t30_state_t *t30, void *of, int direction, const uint8_t *
         t30_set_tx_file(t30, fax->standard_tiff, -1, -1);
     if (!fax->sends && length > 2)
         see_page_end(fax, direction, frame, length);
+    if (!fax->sends && direction && length > 2)
+        accept_repeat(t30, frame[2] & 0xfe);
     fax->is_agreed |= length > 2 && (frame[2] & 0xfe) == T30_DCS;
 }
 
@@ -188,6 +190,8 @@ static bool answer(struct terminal *terminal, struct message *message)
     int16_t said[FRAME] = { 0 };
     if (terminal->fax->is_received && !terminal->fax->is_announced && message->kind != PACKET)
         return announce(terminal, message->kind);
+    if (terminal->t30 && !terminal->fax->sends)
+        await_repeat(terminal->t30);
     switch (message->kind) {
     case SOUND:
         if (!terminal->modem && !begin(terminal, message))

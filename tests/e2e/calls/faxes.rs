@@ -7,6 +7,7 @@ use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::io::{Read, Write};
 use std::net::{SocketAddr, UdpSocket};
+use std::ops::Range;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -270,7 +271,7 @@ fn a_g711_only_step_rejects_t38_and_keeps_the_call() {
     assert!(demo.items(1, "/v1/tenants/acme/messages").is_empty());
 }
 
-/// A `tandem-fax` process on a T.38 line that the test clocks. `crates/fax/terminal.c` describes its messages.
+/// A `tandem-fax` process on a line that the test clocks. `crates/fax/terminal.c` describes its messages.
 struct Terminal {
     process: Child,
     received: u16,
@@ -299,16 +300,25 @@ impl Terminal {
             self.received += 1;
         }
         self.write(b'T', 14_400, &[])?;
-        let (output, mut head, mut sent) = (self.process.stdout.as_mut()?, [0; 5], Vec::new());
-        loop {
-            output.read_exact(&mut head).ok()?;
-            let mut body = vec![0; u16::from_be_bytes([head[3], head[4]]).into()];
-            output.read_exact(&mut body).ok()?;
-            if head[0] != b'P' {
-                return Some(sent);
-            }
-            sent.push(body);
+        let mut sent = Vec::new();
+        while let (b'P', packet) = self.read()? {
+            sent.push(packet);
         }
+        Some(sent)
+    }
+
+    /// The same for a line of sound, on which an empty list is silence.
+    fn sound(&mut self, frames: &[Vec<u8>]) -> Option<Vec<Vec<u8>>> {
+        self.write(b'S', 0, frames.first().map_or(&[0; 320], Vec::as_slice))?;
+        Some(vec![self.read()?.1])
+    }
+
+    fn read(&mut self) -> Option<(u8, Vec<u8>)> {
+        let (output, mut head) = (self.process.stdout.as_mut()?, [0; 5]);
+        output.read_exact(&mut head).ok()?;
+        let mut body = vec![0; u16::from_be_bytes([head[3], head[4]]).into()];
+        output.read_exact(&mut body).ok()?;
+        Some((head[0], body))
     }
 
     fn has_succeeded(mut self) -> bool {
@@ -352,4 +362,41 @@ fn a_receiver_without_fine_resolution_gets_standard_resolution() {
         assert_eq!(quarters(&pdf, 1).map(|dark| dark > 0.5), [true, true, false, false]);
         std::fs::remove_dir_all(&folder).expect("the folder is removed");
     }
+}
+
+type Line = fn(&mut Terminal, &[Vec<u8>]) -> Option<Vec<Vec<u8>>>;
+
+/// Sends the pages in `folder` over a line that loses these frames in both directions. Returns the number of frames
+/// that the fax took, if both machines report success.
+fn send_across_gap(folder: &Path, line: Line, gap: Range<usize>) -> Option<usize> {
+    let mut machines = [Terminal::start("send", folder), Terminal::start("receive", &folder.join("to"))];
+    let mut signal = Vec::new();
+    let length = (0..10_000).position(|frame| {
+        let [is_over, _] = machines.each_mut().map(|machine| {
+            if gap.contains(&frame) {
+                machine.received += u16::try_from(signal.len()).expect("a few packets");
+                signal.clear();
+            }
+            let sent = line(machine, &signal);
+            signal = sent.clone().unwrap_or_default();
+            sent.is_none()
+        });
+        is_over
+    });
+    length.filter(|_| machines.map(Terminal::has_succeeded) == [true; 2])
+}
+
+#[test]
+fn a_fax_survives_a_gap_of_120_ms_at_any_moment() {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("fax-gaps-{}", std::process::id()));
+    std::fs::create_dir_all(folder.join("to")).expect("a folder");
+    let page = [&b"P4 1728 200\n"[..], &vec![0xff; 216 * 200]].concat();
+    std::fs::write(folder.join("page-1.pbm"), page).expect("a file");
+    let fatal_gaps = [Terminal::sound as Line, Terminal::tick].map(|line| {
+        let length = send_across_gap(&folder, line, 0..0).expect("a fax without a gap");
+        let is_fatal = |start: &usize| send_across_gap(&folder, line, *start..start + 6).is_none();
+        (0..length).step_by(6).filter(is_fatal).collect::<Vec<_>>()
+    });
+    assert_eq!(fatal_gaps, [[0; 0]; 2], "the first frame of each gap, over G.711 and over T.38");
+    std::fs::remove_dir_all(&folder).expect("the folder is removed");
 }
