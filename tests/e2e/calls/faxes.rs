@@ -307,8 +307,8 @@ impl Terminal {
         Some(sent)
     }
 
-    /// The same for a line of sound, on which an empty list is silence.
-    fn sound(&mut self, frames: &[Vec<u8>]) -> Option<Vec<Vec<u8>>> {
+    /// The same for a G.711 call, in which an empty list is silence.
+    fn audio(&mut self, frames: &[Vec<u8>]) -> Option<Vec<Vec<u8>>> {
         self.write(b'S', 0, frames.first().map_or(&[0; 320], Vec::as_slice))?;
         Some(vec![self.read()?.1])
     }
@@ -392,7 +392,7 @@ fn a_fax_survives_a_gap_of_120_ms_at_any_moment() {
     std::fs::create_dir_all(folder.join("to")).expect("a folder");
     let page = [&b"P4 1728 200\n"[..], &vec![0xff; 216 * 200]].concat();
     std::fs::write(folder.join("page-1.pbm"), page).expect("a file");
-    let fatal_gaps = [Terminal::sound as Line, Terminal::tick].map(|line| {
+    let fatal_gaps = [Terminal::audio as Line, Terminal::tick].map(|line| {
         let length = send_across_gap(&folder, line, 0..0).expect("a fax without a gap");
         let is_fatal = |start: &usize| send_across_gap(&folder, line, *start..start + 6).is_none();
         (0..length).step_by(6).filter(is_fatal).collect::<Vec<_>>()
