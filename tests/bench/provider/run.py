@@ -4,8 +4,8 @@
 Example: tests/bench/provider/run.py target/release /tmp/provider --tenants 1000 --calls 100 --minutes 10
 
 An empty cluster carries the calls first, as the baseline. The provider's cluster then runs with all phones and no
-calls. Once all calls are up, the run takes a backup after a third of its time, and the month ends after about two
-thirds. At the end it kills the node that has the calls. The folders `empty` and `full` keep the nodes' logs and
+calls. Once all calls are up, the run takes a backup after a third of its time, and the month ends after two thirds to
+four fifths. At the end it kills the node that has the calls. The folders `empty` and `full` keep the nodes' logs and
 samples.jsonl, and `full` also setups.json.
 """
 
@@ -211,7 +211,7 @@ def kill_owner(cluster: Cluster, phones: Phones) -> dict[str, Any]:
 
 
 def measure_full(options: argparse.Namespace, network: Network, load: Load) -> dict[str, Any]:
-    # The nodes' clocks are set when they start. If the phones are ready sooner than this, the calls wait.
+    # The nodes' clocks are set when they start, so the start of the calls is an estimate.
     calls_at = time.time() + 30 + load.tenants * 0.08 + SETTLE_S + short_phase_s(options)
     month_end = None if options.real_clock else float(round(calls_at + load.call_s + options.minutes * 40))
     with running(options.programs, options.folder / "full", network, month_end) as cluster:
@@ -222,7 +222,8 @@ def measure_full(options: argparse.Namespace, network: Network, load: Load) -> d
             say("registering and subscribing")
             ramp_up(phones, sampler, phones.is_ready)
             idle = measure_idle(phones, sampler, short_phase_s(options))
-            keep_sampling(phones, sampler, calls_at if month_end else 0)
+            # The calls wait if the month would end in the last fifth of the run.
+            keep_sampling(phones, sampler, month_end - load.call_s - options.minutes * 48 if month_end else 0)
             start_calls(phones, sampler, load)
             loaded = measure_load(cluster, phones, sampler, options, month_end)
             return {"tls_phones": load.tls_phones, "idle": idle, **loaded, **kill_owner(cluster, phones)}
