@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 /// The version of the newest release.
-const NEWEST_CLOSED: u16 = 5;
+const NEWEST_CLOSED: u16 = 6;
 const OPEN: u16 = NEWEST_CLOSED + 1;
 
 /// Each stored file hash, by how its file is kept.
@@ -52,35 +52,15 @@ const FILES: [(&str, &[&str]); 4] = [
 
 /// Each time that the open version stores, by what a step of cluster time does to it.
 const TIMES: [(&str, &[&str]); 2] = [
-    (
-        "`Subject::shift_times` or `config/shift.rs` moves it",
-        &["Silence.until", "EmergencyCall.began", "Queued.first_since", "Agent.logged_until"],
-    ),
-    (
-        "it stays, as a record of the past or a date of the calendar",
-        &[
-            "Bundle.deleted",
-            "BundleContents.newest",
-            "BundleContents.oldest",
-            "AlertRecord.raised",
-            "AlertRecord.cleared",
-            "LocalDay.ends",
-            "QueueRecord.at",
-            "TrashItem.tenure",
-            "QueueAction.Mailed.2",
-            "ReportMail.mailed_until",
-        ],
-    ),
+    ("`Subject::shift_times` or `config/shift.rs` moves it", &[]),
+    ("it stays, as a record of the past or a date of the calendar", &[]),
 ];
 
 /// Each field of the open version whose example is a phone number, by what happens if that number does not exist.
 const NUMBERS: [(&str, &[&str]); 3] = [
-    ("`refers_to` returns it, so it exists", &["QueueDestination.mailbox", "QueueDestination.extension"]),
-    (
-        "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",
-        &["QueueDestination.number", "Extension.forward_except"],
-    ),
-    ("no call looks it up", &["StreetParts.house_number", "DialRules.service_numbers"]),
+    ("`refers_to` returns it, so it exists", &[]),
+    ("there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`", &[]),
+    ("no call looks it up", &[]),
 ];
 
 /// A field, a variant, or a field of a variant.

@@ -215,6 +215,11 @@ fn a_backup_of_format_5_restores_all_data() {
     assert_backup_restores(&Fixture::unpack(5));
 }
 
+#[test]
+fn a_backup_of_format_6_restores_all_data() {
+    assert_backup_restores(&Fixture::unpack(6));
+}
+
 fn assert_backup_restores(fixture: &Fixture) {
     let (succeeded, stderr) = fixture.restore();
     assert!(succeeded && !stderr.contains("migrated"), "{stderr}");
@@ -240,8 +245,21 @@ fn a_data_directory_of_format_5_opens_with_all_data() {
 }
 
 #[test]
+fn a_data_directory_of_format_6_opens_with_all_data() {
+    assert_directory_opens(&Fixture::unpack(6), |_| ());
+}
+
+#[test]
 fn a_tenant_archive_of_format_5_is_imported_with_all_data() {
-    let mut fixture = Fixture::unpack(5);
+    assert_archive_imports(Fixture::unpack(5));
+}
+
+#[test]
+fn a_tenant_archive_of_format_6_is_imported_with_all_data() {
+    assert_archive_imports(Fixture::unpack(6));
+}
+
+fn assert_archive_imports(mut fixture: Fixture) {
     // The tenant gets another ID, and this cluster knows the other's nodes only by theirs.
     for entry in fixture.expected["lists"]["/v1/tenants/acme/ledger"].as_array_mut().unwrap() {
         entry.as_object_mut().unwrap().retain(|field, _| field != "id" && field != "author");

@@ -50,6 +50,11 @@ LISTS_5 = [
     *(f"/v1/{name}" for name in ("area-codes", "default-shares", "phone-overrides", "trash")),
     *(f"{ACME}/{name}" for name in TENANT_LISTS_5.split()),
 ]
+LISTS_6 = [
+    *LISTS_5,
+    *(f"/v1/{name}" for name in ("alerts/silences", "alerts/thresholds", "changes", "closed-periods")),
+    *(f"{ACME}/{name}" for name in ("display-links", "report-mails")),
+]
 
 
 def configuration_0() -> Any:
@@ -151,6 +156,27 @@ def configuration_5() -> Any:
     }
 
 
+def configuration_6() -> Any:
+    reach = {"forward_except": ["102"], "forward_internal": {"no_answer": "voicemail"}, "call_barring": ["deny +449."]}
+    exits = {"overflow": {"mailbox": "290"}, "exit_key": "9", "exit": {"ring_group": "front"}}
+    acme = {
+        "name": "acme",
+        "phone_transport": "tcp",
+        "extensions": [{"number": "103", **reach}],
+        "queues": [{"name": "sales", "agents": ["101"], "outcomes": ["sold"], "thresholds": {"waiting": 5}, **exits}],
+    }
+    return {"tenants": [acme], "users": [{"email": "books@provider.example", "role": "billing"}]}
+
+
+def add_rows_6(node: Node) -> None:
+    """The rows of format 6 that no apply file has."""
+    node.json("/v1/alerts/silences", "POST", {"kind": "node_down", "reason": "A new disk", "minutes": 60})
+    node.json("/v1/alerts/thresholds/calls_failing", "PUT", {"count": 40, "percent": 25})
+    node.json("/v1/closed-periods", "POST", {"issuer": "us", "until": time.strftime("%Y-%m-01", time.gmtime())})
+    node.json(f"{ACME}/display-links", "POST", {"name": "Hall", "queues": ["sales"]})
+    node.json(f"{ACME}/report-mails/ann@acme.example", "PUT", {"every": "month"})
+
+
 def configure_2(node: Node, phones: str) -> None:
     prompt, rates = node.folder / "hello.wav", node.folder / "rates.csv"
     with wave.open(str(prompt), "wb") as file:
@@ -236,8 +262,10 @@ def record(node: Node, phones: str, version: int) -> Any:
         # The state keeps the refusal under its idempotency key.
         with contextlib.suppress(OSError):
             node.json("/v1/tenants/other", "PUT", {"domain": DOMAIN}, **{"Idempotency-Key": "refused"})
+    if version >= 6:
+        add_rows_6(node)
     expected = {"token": node.token, "tenant_token": tenant_token["token"], "events": events(node)}
-    lists = {0: LISTS_0, 2: LISTS_2, 4: LISTS_4, 5: LISTS_5}[version]
+    lists = {0: LISTS_0, 2: LISTS_2, 4: LISTS_4, 5: LISTS_5, 6: LISTS_6}[version]
     expected["lists"] = {path: stored_items(node, path) for path in lists}
     expected["config"] = node.json("/v1/config")
     expected["registrations"] = node.json("/v1/registrations")["items"]
@@ -267,6 +295,8 @@ def main() -> None:
                 first.json("/v1/config", "POST", configuration_4(phones))
             if version >= 5:
                 first.json("/v1/config", "POST", configuration_5())
+            if version >= 6:
+                first.json("/v1/config", "POST", configuration_6())
             make_calls(first, phones, is_format_2)
             if is_format_2:
                 wait_for("the recording", lambda: first.json(f"{ACME}/recordings")["items"])
