@@ -44,10 +44,13 @@ export DOCKER_HOST=unix://$work/podman.sock
 podman system service --time 0 "$DOCKER_HOST" 2>service.log &
 service=$!
 
+is_unused() { ! pgrep --list-full --full "$work/"; }
 clean_up() {
     podman rm --all --force --time 0 >/dev/null || true
     kill "$service" || true
     wait "$service" || true
+    # Each container's conmon runs `podman container cleanup` in the background, which writes to the storage.
+    within 60 is_unused
     rm -rf --one-file-system "$work"
 }
 trap clean_up EXIT
