@@ -23,6 +23,7 @@ impl Browser {
 
     /// Like [`Browser::start`], with further flags for Chromium.
     pub fn start_with_flags(name: &str, hertz: f64, flags: &[&str]) -> Browser {
+        super::namespace::await_stable_addresses();
         let dir = scratch(&format!("browser-{name}"));
         let wav = dir.join("tone.wav");
         tone::write_with_format(&wav, hertz, 60, (48_000, 1));

@@ -2,6 +2,8 @@
 
 use std::process::Command;
 
+use super::{SOON, eventually};
+
 const IN_NAMESPACE_VAR: &str = "TANDEM_TEST_NAMESPACE";
 
 /// Runs the calling test again in new network and mount namespaces, and calls `test` there.
@@ -31,6 +33,19 @@ pub fn isolated(test: impl FnOnce()) {
     let output = String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).into_owned();
     assert!(run.status.success() && output.contains(" 1 passed"), "{output}");
     println!("{output}");
+}
+
+/// In a test's namespace, waits until each link has its IPv6 link-local address. The kernel adds that up to 3 s after
+/// the link comes up, and Chromium aborts its requests whenever an address changes.
+pub fn await_stable_addresses() {
+    if std::env::var_os(IN_NAMESPACE_VAR).is_none() {
+        return;
+    }
+    let count = |arguments| ip(arguments).lines().count();
+    eventually(SOON, "the link-local addresses", || {
+        let usable = count("-6 -oneline address show scope link -tentative");
+        (usable >= count("-oneline link show up type veth")).then_some(())
+    });
 }
 
 /// Runs `ip`, which must succeed, and returns its output.
