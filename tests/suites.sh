@@ -2,7 +2,7 @@
 # The suites of `make chaos`, for tests/run. Each installs and builds what it needs, and fails if it cannot.
 
 suites=(e2e console faults sim interop upgrade package)
-previous_release=d2c99e23
+previous_release=b3f0bb342
 
 # The suite `e2e` has every end-to-end test that none of these has.
 console_tests='test(/^console::/)'

@@ -27,7 +27,7 @@ pub use text_key::TextKey;
 /// The state machine version of a new cluster.
 pub const FIRST_APPLY_VERSION: u16 = 1;
 /// The newest state machine version of this release. `#[n(…, since = …)]` marks the additions of each version.
-pub const NEWEST_APPLY_VERSION: u16 = 6;
+pub const NEWEST_APPLY_VERSION: u16 = 7;
 
 macro_rules! subjects {
     ($($field:ident: $subject:ty,)*) => {

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use tandem_state::tables::NEWEST_APPLY_VERSION;
+
 use super::versions::{assert_service_works, await_rejoined, stop};
 use crate::support::demo::{Demo, other_binary, tandem};
 use crate::support::standing_calls::{
@@ -57,11 +59,9 @@ fn with_the_version_held_all_nodes_go_back_to_the_previous_release_with_all_data
     };
     replace_all(&vec!["TANDEM_HOLD_VERSION=1".to_owned()]);
     assert_service_works(&demo, ["442079460001", "442079460002"]);
-    let silence = r#"{"kind": "node_down", "reason": "A new disk", "minutes": 5}"#;
-    let (_, refused) = demo.request(1, "POST", "/v1/alerts/silences", silence).expect("the API answers");
-    assert!(refused.contains("upgrade_pending"), "{refused}");
     // The hold outlasts the variable.
     replace_all(&Vec::new());
+    assert_eq!(demo.json(1, &["cluster", "version"])["active"], NEWEST_APPLY_VERSION - 1);
     let data =
         |node| ["/v1/tenants/acme/cdrs", "/v1/tenants/acme/numbers"].map(|path| demo.items(node, path));
     let before = data(1);

@@ -9,7 +9,7 @@ use std::fmt::Write;
 use std::fs;
 use std::path::PathBuf;
 
-use crate::{sample_log, sample_log_v3, sample_log_v4, sample_log_v5, sample_log_v6};
+use crate::{sample_log, sample_log_v3, sample_log_v4, sample_log_v5, sample_log_v6, sample_log_v7};
 
 use tandem_callflow::Step;
 use tandem_encoding::{ApplyVersion, DecodeError, Record, decode, encode};
@@ -37,7 +37,7 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// A sample log for each state machine version.
-fn sample_logs() -> [(&'static str, Vec<Batch>); 6] {
+fn sample_logs() -> [(&'static str, Vec<Batch>); 7] {
     [
         ("v1", sample_log::entries()),
         ("v2", sample_log::entries_v2()),
@@ -45,6 +45,7 @@ fn sample_logs() -> [(&'static str, Vec<Batch>); 6] {
         ("v4", sample_log_v4::entries()),
         ("v5", sample_log_v5::entries()),
         ("v6", sample_log_v6::entries()),
+        ("v7", sample_log_v7::entries()),
     ]
 }
 

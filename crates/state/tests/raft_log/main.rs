@@ -17,4 +17,5 @@ mod sample_log_v3;
 mod sample_log_v4;
 mod sample_log_v5;
 mod sample_log_v6;
+mod sample_log_v7;
 mod sample_privacy;

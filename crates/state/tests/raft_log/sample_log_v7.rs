@@ -1,0 +1,21 @@
+//! A sample log for state machine version 7.
+
+use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal};
+
+use crate::sample_log::{genesis, node, node_proposal, renew};
+
+fn raise() -> Vec<Proposal> {
+    let upgraded = |id| Command::NodeStarted { node: NodeRecord { apply_version: 7, ..node(id) } };
+    let started = (1..=3).map(|id| node_proposal(id, 5, upgraded(id)));
+    started.chain([node_proposal(1, 6, Command::RaiseApplyVersion { to: 7 }), renew(1, 2)]).collect()
+}
+
+fn commands() -> Vec<Command> {
+    Vec::new()
+}
+
+pub(crate) fn entries() -> Vec<Batch> {
+    let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
+    let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
+    [genesis(), at(2_000, raise())].into_iter().chain(commands().into_iter().zip(7..).map(one)).collect()
+}
