@@ -304,8 +304,11 @@ pub(crate) enum Command {
     #[command(after_help = "Example, after `cluster force-quorum`:\n  tandem salvage /mnt/n1/var/lib/tandem")]
     Salvage {
         /// The data directory of a permanently stopped node, or a copy of it; it must be writable
-        #[arg(value_name = "DIR")]
-        data: PathBuf,
+        #[arg(value_name = "DIR", required_unless_present = "accept_lost_writes")]
+        data: Option<PathBuf>,
+        /// Import nothing, and end the alert `lost_node_served` for this node, whose disk cannot be read
+        #[arg(long, value_name = "NODE", conflicts_with_all = ["data", "storage_key"])]
+        accept_lost_writes: Option<String>,
         /// That node's storage key, if it is no longer where the node had it
         #[arg(long, value_name = "FILE")]
         storage_key: Option<PathBuf>,

@@ -200,7 +200,10 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Restore { file, s3_url, s3_region, config } => {
             wait(backup::restore(&file, s3_url, s3_region, &config))
         }
-        Command::Salvage { data, storage_key, remote } => {
+        Command::Salvage { data: None, accept_lost_writes, remote, .. } => with_client(&remote, |client| {
+            salvage::accept_lost_writes(client, accept_lost_writes.unwrap_or_default())
+        }),
+        Command::Salvage { data: Some(data), storage_key, remote, .. } => {
             with_client(&remote, |client| salvage::run(client, data, storage_key, remote.format()))
         }
         Command::Sip(SipCommand::Trace(args)) => {

@@ -53,7 +53,7 @@ pub(crate) fn describe(error: &anyhow::Error) -> String {
     }
 }
 
-/// The exit code: 1 for a failure or refusal, 2 for a usage error, 78 for a removed node.
+/// The exit code: 1 for a failure or refusal, 2 for a usage error, 78 for a node that can never run again.
 pub(crate) fn exit_code(error: &anyhow::Error) -> u8 {
     error.chain().find_map(|cause| cause.downcast_ref::<Failure>()).map_or(REFUSED, |failure| failure.code)
 }

@@ -246,7 +246,10 @@ async fn run_until_ended(
     };
     tokio::select! {
         () = signals.next() => Ok(()),
-        reason = cluster.failed() => Err(refused(reason, "see deploy/runbooks/node-lost.md")),
+        reason = cluster.failed() => {
+            let fail = if cluster.is_out_for_good() { for_good } else { refused };
+            Err(fail(reason, "see deploy/runbooks/node-lost.md"))
+        }
         served = serve_phones => served,
     }
 }
@@ -301,6 +304,7 @@ fn start_hint(config: &Config, error: &StartError) -> String {
         StartError::InUse(_) => {
             format!("its pid is in tandem.pid: in /run/tandem if systemd started it, else beside {file}")
         }
+        StartError::Refused(why) if why.contains("tandem runbook") => String::new(),
         StartError::Refused(_) => "see `tandem runbook state-diverged`".to_owned(),
         StartError::Listen { .. } => format!("free the address, or change cluster.listen in {file}"),
         StartError::Format0(_) | StartError::Newer(_) => "see docs/operations/upgrades.md".to_owned(),

@@ -29,6 +29,7 @@ pub(crate) async fn all(node: &Node, status: &Status, reported: Vec<Alert>) -> V
     all.extend(node.shared.results.alerts(&view, node.shared.now()));
     all.extend(node.shared.alerts.list(node.shared.now()));
     all.extend(reported);
+    all.extend(node.notes.get().lost.alerts());
     let all = alerts::sorted(all);
     let is_heard = |alert: &&Alert| view.alert_log.silence_of(alert, node.shared.now()).is_none();
     set_gauges(&all.iter().filter(is_heard).cloned().collect::<Vec<_>>());

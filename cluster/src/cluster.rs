@@ -95,7 +95,7 @@ pub enum StartError {
         "{0} belongs to a node that was removed from the cluster: join as a new node, in an empty directory"
     )]
     Removed(String),
-    /// A member has refused the directory as an older copy.
+    /// A member has refused the directory, as an older copy or as one of an earlier generation.
     #[error("another member has refused this node: {0}")]
     Refused(String),
     /// The node's secrets are accessible to other users, or belong to another node.
@@ -591,6 +591,11 @@ impl Cluster {
     /// process should then exit and be restarted.
     pub async fn failed(&self) -> String {
         self.node().failed().await
+    }
+
+    /// Whether this node has [failed](Cluster::failed) for a reason that no restart cures.
+    pub fn is_out_for_good(&self) -> bool {
+        self.node().refusals.is_fatal()
     }
 
     /// Whether this node considers itself the leader. The answer may be stale.

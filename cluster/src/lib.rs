@@ -45,8 +45,8 @@ pub use cluster::{
 pub use config::{NodeConfig, Timing};
 pub use diagnostics::doctor::{AUDIO_CHECK, Finding, Level, OVERLOAD_CHECK};
 pub use diagnostics::status::{
-    HashReport, JoinStep, Joining, MemberState, NodeHash, NodeStatus, RaftRole, Status, StorageState,
-    Survives,
+    HashReport, JoinStep, Joining, MemberState, NodeHash, NodeStatus, RaftRole, RecoveryStatus, Status,
+    StorageState, Survives,
 };
 pub use emergency_outbox::EmergencyOutbox;
 pub use feed::{Feed, FeedClosed, FeedItem};
@@ -58,6 +58,7 @@ pub use leadership::death_notice::{ExitNotice, send_exit_notice};
 pub use leadership::lease::Lease;
 pub use leadership::time_steps::TimeReport;
 pub use membership::invitation::{invited_node, invited_role, inviting_addresses, inviting_cluster};
+pub use membership::lost::LostNodeStatus;
 pub use membership::setup::{InitError, Initialised, JoinError, Joined, cluster_of, init, init_with, join};
 pub use membership::version_hold::MemberVersion;
 pub use recovery::backup::pieces::{PieceName, PieceSink, PieceSource, Pieces};
@@ -72,7 +73,9 @@ pub use recovery::force_quorum::{
 };
 pub use recovery::offline::{RefuseEntryError, refuse_entry};
 pub use recovery::relocate::{MoveError, move_data};
-pub use recovery::salvage::{Salvaged, salvage, salvaged_from_text, salvaged_to_text};
+pub use recovery::salvage::{
+    SalvageReceipt, Salvaged, keep_out, salvage, salvaged_from_text, salvaged_to_text,
+};
 pub use repair::{DAMAGE_CHECK, HAS_DAMAGE};
 #[cfg(any(test, feature = "faults"))]
 pub use rpc::faults::{LinkFault, heal_links, set_link_fault};

@@ -10,4 +10,5 @@ pub(crate) mod names;
 pub(crate) mod newest_seen;
 pub(crate) mod setup;
 pub(crate) mod starts;
+pub(crate) mod superseded;
 pub(crate) mod version_hold;

@@ -28,11 +28,13 @@ use crate::membership::invitation::Invitations;
 use crate::membership::lost::Forks;
 use crate::membership::newest_seen::NewestSeen;
 use crate::membership::starts::Starts;
+use crate::membership::superseded::Generation;
 use crate::membership::version_hold::VersionHold;
 use crate::proposals::propose::Proposer;
 use crate::raft::log::Log;
 use crate::raft::snapshot::{IncomingSnapshot, SnapshotFiles};
 use crate::raft::{Raft, Types};
+use crate::recovery::notes::NotesFile;
 use crate::rpc::Method;
 use crate::rpc::client::Peers;
 use crate::rpc::handshake::ProcessStart;
@@ -77,6 +79,8 @@ pub(crate) struct Node {
     pub(crate) loss_reports: SharedLossReports,
     pub(crate) newest_seen: Arc<NewestSeen>,
     pub(crate) forks: Forks,
+    pub(crate) generation: Arc<Generation>,
+    pub(crate) notes: NotesFile,
     pub(crate) fitness: Fitness,
     pub(crate) probes: Probes,
     pub(crate) survival: crate::survival::Survival,
@@ -158,6 +162,7 @@ impl Node {
         let answer = self.peers.call(node, Method::Ping, Bytes::new(), PING_TIMEOUT).await.ok()?;
         let pong: Pong = read_message(&answer).ok()?;
         pong.timestamp.into_iter().for_each(|timestamp| self.shared.compare_timestamp(timestamp));
+        let _ = self.notes.change(|notes| notes.merge(&pong.notes));
         Some(pong)
     }
 
@@ -233,11 +238,6 @@ impl Node {
         tokio::select! {
             why = self.refusals.fatal() => format!("another member refuses this node: {why}"),
             why = self.raft_failed() => why,
-            generation = self.peers.superseded() => format!(
-                "generation {generation} of this cluster was forced without this node, which is of generation {}: \
-                 it must join again with an empty data directory",
-                self.identity.generation
-            ),
         }
     }
 

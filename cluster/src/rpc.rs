@@ -76,6 +76,8 @@ pub(crate) enum Method {
     Beat,
     /// Asks an observer whether a holder is silent.
     IsSilent,
+    /// The requesting member has learned of a higher generation.
+    Superseded,
 }
 
 impl Method {
@@ -108,11 +110,12 @@ impl Method {
             Method::HoldVersion => 25,
             Method::Beat => 26,
             Method::IsSilent => 27,
+            Method::Superseded => 28,
         }
     }
 
     pub(crate) fn of(byte: u8) -> Option<Method> {
-        const ALL: [Method; 27] = [
+        const ALL: [Method; 28] = [
             Method::Append,
             Method::Vote,
             Method::PreVote,
@@ -140,6 +143,7 @@ impl Method {
             Method::HoldVersion,
             Method::Beat,
             Method::IsSilent,
+            Method::Superseded,
         ];
         ALL.into_iter().find(|method| method.byte() == byte)
     }

@@ -2,6 +2,7 @@
 
 pub mod archive;
 pub(crate) mod bundles;
+pub(crate) mod checked_file;
 pub(crate) mod damage;
 pub mod disk;
 pub(crate) mod fetch;

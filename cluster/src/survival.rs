@@ -21,7 +21,7 @@ use tandem_state::{ClusterTime, Command, Incarnation, NodeId, State};
 use tokio::sync::broadcast;
 
 use self::file::JournalFile;
-pub(crate) use self::file::read as read_journal;
+pub(crate) use self::file::{exists as has_journal, read as read_journal};
 pub(crate) use self::reports::run as report;
 use crate::cluster::{Cluster, Committed};
 use crate::feed::FeedItem;

@@ -32,8 +32,8 @@ pub(super) async fn force_quorum(config: &Path, lost: &[String]) -> anyhow::Resu
     progress(&format!(
         "next: tandem node run --config {}; then `tandem cluster invite` for two new nodes with empty data \
          directories.\n\
-         Never start a lost node again. If you recover its data directory, `tandem salvage DIR` imports its CDRs and \
-         payments.",
+         Never start a lost node again. Before you wipe its disk, run `tandem salvage DIR` on its data directory: that \
+         imports its CDRs and payments.",
         config.path.display()
     ));
     Ok(())
@@ -49,9 +49,13 @@ fn confirmation_prompt(survivor: &SurvivorInfo, lost: &[String], now: Duration) 
             "This node lacks up to {count} older recordings, messages and invoices. Only a backup or another node has them.\n"
         ),
     };
+    let refusal = survivor.refusal.as_ref().map(|why| {
+        format!("The cluster has refused this node: {why}.\nGo on only if that cluster is lost too.\n")
+    });
+    let refusal = refusal.unwrap_or_default();
     format!(
         "cluster    {}, generation {}\nthis node  {}\nothers     {}\nits log    ends at position {}, {} s ago\n\n\
-         {unfetched}Anything committed after that is lost. If {} still run somewhere, you will have a split brain:\n\
+         {refusal}{unfetched}Anything committed after that is lost. If {} still run somewhere, you will have a split brain:\n\
          power them off first. To continue, type the cluster's id:",
         survivor.cluster_id,
         survivor.generation,
@@ -105,6 +109,7 @@ mod tests {
             last_log: 120,
             last_time: ClusterTime(4_000),
             unfetched: 7,
+            refusal: None,
         };
         let text = confirmation_prompt(&survivor, &["n1".into()], Duration::from_secs(64));
         assert!(text.contains("ends at position 120, 60 s ago"), "{text}");

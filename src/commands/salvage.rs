@@ -16,6 +16,9 @@ use crate::output::{escape_controls, progress, show};
 
 /// The number of records per request.
 const BATCH: usize = 100;
+/// An audit record can hold a whole resource.
+const CHANGES_BATCH: usize = 10;
+const PATH: &str = "/v1/cluster/salvage";
 
 /// Sends the CDRs and payments of a stopped node's data directory to the cluster.
 pub(super) async fn run(
@@ -25,7 +28,8 @@ pub(super) async fn run(
     format: Format,
 ) -> anyhow::Result<()> {
     let storage_key = key.map_or(KeyLocation::Unspecified, KeyLocation::Required);
-    let found = tandem_cluster::salvage(&DataDirectory { path, storage_key }).await;
+    let directory = DataDirectory { path, storage_key };
+    let found = tandem_cluster::salvage(&directory).await;
     let found = found.map_err(|error| refused(error.to_string(), advice(&error)))?;
     let status: StatusView = client.get("/v1/cluster", &[]).await?;
     let ours = found.cluster_id.to_string();
@@ -33,9 +37,13 @@ pub(super) async fn run(
         let what = format!("the directory belongs to cluster {ours}, the API to {}", status.cluster_id);
         return Err(refused(what, "point --api at the lost node's cluster"));
     }
+    // A restart of the node would make writes that this salvage lacks.
+    if let Err(error) = tandem_cluster::keep_out(&directory.path, status.generation) {
+        progress(&format!("cannot mark the directory, so never start its node again: {error}"));
+    }
     let mut totals = SalvageView::default();
     for body in requests(&found) {
-        let one: SalvageView = client.post("/v1/cluster/salvage", &[], &body).await?;
+        let one: SalvageView = client.post(PATH, &[], &body).await?;
         totals.imported += one.imported;
         totals.known += one.known;
         totals.different.extend(one.different);
@@ -45,22 +53,62 @@ pub(super) async fn run(
         totals.payments_left.extend(one.payments_left);
     }
     release_allowances(&client, &found).await?;
+    if status.recovery.is_some() {
+        totals.changes_left = changes_left(&client, &found).await?;
+        let receipt = found.receipt.as_ref().map(salvaged_to_text).unwrap_or_default();
+        let _: SalvageView = client.post(PATH, &[], &json!({ "cdrs": [], "receipt": receipt })).await?;
+    }
     show(format, &totals, format_totals)?;
     if format == Format::Table {
         progress(&format!(
             "{} payments brought over, {} were known",
             totals.payments_imported, totals.payments_known
         ));
+        for change in &totals.changes_left {
+            progress(&format!(
+                "only that node has this change; repeat it, unless it is a payment:  {}",
+                escape_controls(change)
+            ));
+        }
     }
+    found.unfetched.iter().for_each(|what| progress(&format!("the node had yet to fetch {what}")));
+    found.damaged.iter().for_each(|what| progress(&format!("cannot read {what}")));
     if let Some(why) = found.key_error {
         let hint = "only archived records were read, so the node's last ones may be missing: repeat with --storage-key";
         return Err(refused(why, hint));
+    }
+    if !found.damaged.is_empty() {
+        return Err(refused(
+            "parts of the directory are damaged; the rest was salvaged",
+            "salvage another node's directory too",
+        ));
     }
     match [&totals.different, &totals.of_no_tenant, &totals.payments_left].iter().all(|list| list.is_empty())
     {
         true => Ok(()),
         false => {
             Err(refused("not all records could be imported", "compare the listed CDRs and payments manually"))
+        }
+    }
+}
+
+/// Ends the alert about a lost node whose disk cannot be read.
+pub(super) async fn accept_lost_writes(client: Client, node: String) -> anyhow::Result<()> {
+    let _: SalvageView = client.post(PATH, &[], &json!({ "cdrs": [], "accept_lost_writes": node })).await?;
+    progress(&format!("the writes that only {node} has are accepted as lost"));
+    Ok(())
+}
+
+/// Two histories differ only after their last common record, so the search ends there.
+async fn changes_left(client: &Client, found: &Salvaged) -> anyhow::Result<Vec<String>> {
+    let (mut records, mut left) = (found.changes.iter().map(salvaged_to_text), Vec::new());
+    loop {
+        let changes: Vec<String> = records.by_ref().take(CHANGES_BATCH).collect();
+        let one: SalvageView = client.post(PATH, &[], &json!({ "cdrs": [], "changes": changes })).await?;
+        let is_last = one.changes_left.len() < CHANGES_BATCH;
+        left.extend(one.changes_left);
+        if is_last {
+            return Ok(left);
         }
     }
 }
@@ -82,8 +130,8 @@ fn requests(found: &Salvaged) -> impl Iterator<Item = serde_json::Value> {
         ids.filter_map(|id| Some((id.to_string(), found.tenants.get(&id)?))).collect()
     };
     let payments = found.payments.chunks(BATCH).map(move |batch| {
-        let payments: Vec<String> = batch.iter().map(salvaged_to_text).collect();
-        json!({ "cdrs": [], "payments": payments, "tenants": names(&mut batch.iter().map(|one| one.tenant)) })
+        let payments: Vec<String> = batch.iter().map(|(_, one)| salvaged_to_text(one)).collect();
+        json!({ "cdrs": [], "payments": payments, "tenants": names(&mut batch.iter().map(|(_, one)| one.tenant)) })
     });
     let journal = found.journal.chunks(BATCH).map(move |batch| {
         let calls: Vec<String> = batch.iter().map(salvaged_to_text).collect();
@@ -91,8 +139,8 @@ fn requests(found: &Salvaged) -> impl Iterator<Item = serde_json::Value> {
         json!({ "cdrs": [], "journal": calls, "node": found.node.to_string(), "tenants": tenants })
     });
     payments.chain(journal).chain(found.cdrs.chunks(BATCH).map(move |batch| {
-        let cdrs: Vec<String> = batch.iter().map(salvaged_to_text).collect();
-        json!({ "cdrs": cdrs, "tenants": names(&mut batch.iter().map(|one| one.tenant)) })
+        let cdrs: Vec<String> = batch.iter().map(|(_, one)| salvaged_to_text(one)).collect();
+        json!({ "cdrs": cdrs, "tenants": names(&mut batch.iter().map(|(_, one)| one.tenant)) })
     }))
 }
 

@@ -37,7 +37,7 @@ pub(crate) fn genesis() -> Command {
     Command::Configure { changes: changes.collect() }
 }
 
-fn put_tenant(name: &str) -> ConfigChange {
+pub(crate) fn put_tenant(name: &str) -> ConfigChange {
     ConfigChange::tenant(Tenant {
         name: name.into(),
         display_name: None,

@@ -13,6 +13,7 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 
 use crate::clients::{Client, Clients};
+use crate::stalls::Stalls;
 
 pub(crate) struct Machine {
     pub(crate) id: MachineId,
@@ -24,6 +25,7 @@ pub(crate) struct Machine {
     /// The time that has passed while the process was paused.
     behind: Duration,
     stopped: bool,
+    stalls: Option<Stalls>,
 }
 
 /// A node's process. The fields are dropped in this order.
@@ -64,6 +66,7 @@ impl Machine {
             powered_off: false,
             behind: Duration::ZERO,
             stopped: false,
+            stalls: None,
         }
     }
 
@@ -133,8 +136,16 @@ impl Machine {
             if !behind.is_zero() {
                 tokio::time::advance(behind).await;
             }
-            tokio::time::sleep(span).await;
+            match &mut self.stalls {
+                Some(stalls) => stalls.sleep(span).await,
+                None => tokio::time::sleep(span).await,
+            }
         });
+    }
+
+    /// Lets time pass also while a blocking task waits for the network, as the repair of a segment does.
+    pub(crate) fn allow_stalls(&mut self) {
+        self.stalls = Some(Stalls::new());
     }
 
     /// Spawns a task in the machine's process.

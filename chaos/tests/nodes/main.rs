@@ -18,12 +18,14 @@
 
 mod checks;
 mod clients;
+mod disasters;
 mod faults;
 mod machine;
 mod record;
 mod run;
 mod slow_disks;
 mod slow_links;
+mod stalls;
 mod world;
 
 use std::sync::atomic::{AtomicU64, Ordering};

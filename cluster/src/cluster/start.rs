@@ -28,6 +28,7 @@ use crate::membership::invitation::Invitations;
 use crate::membership::lost::{self, Forks};
 use crate::membership::newest_seen::NewestSeen;
 use crate::membership::starts::Starts;
+use crate::membership::superseded::{self, Generation};
 use crate::membership::version_hold::VersionHold;
 use crate::membership::{member, names};
 use crate::node::{Node, sync_addresses};
@@ -40,6 +41,7 @@ use crate::raft::machine::Machine;
 use crate::raft::network::Network;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::recovery::directory;
+use crate::recovery::notes::NotesFile;
 use crate::rpc::client::{Connector, Peers};
 use crate::rpc::handshake::{Client, ProcessStart, random_number};
 use crate::rpc::net::{Listener, PREVIOUS_PROCESS_WAIT, bind_with_retry};
@@ -126,8 +128,17 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let (term, position) = stores.log.end();
     let start = ProcessStart { incarnation, process: random_process_id(data)?, term, position };
     let refusals = Arc::new(Refusals::default());
+    let generation = Generation::new(&identity, incarnation, data, stores.log.clone(), Arc::clone(&starts));
+    let (generation, notes) = (Arc::new(generation), NotesFile::open(data)?);
+    // An older release has listed the lost nodes only in the survivor's identity.
+    let _ =
+        notes.change(|notes| identity.lost_nodes(Default::default()).for_each(|lost| notes.lost.add(&lost)));
     let caller = Connector {
-        identity: client_identity(&identity, (start, starts.add(start)?), &record),
+        identity: Client {
+            survivor: notes.get().lost.survivor(),
+            ..client_identity(&identity, (start, starts.add(start)?), &record)
+        },
+        generation: Arc::clone(&generation),
         refusals: Arc::clone(&refusals),
         secrets: Arc::clone(&secrets),
         newest_seen: Arc::clone(&newest_seen),
@@ -163,6 +174,8 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         loss_reports: SharedLossReports::default(),
         newest_seen,
         forks: Forks::default(),
+        generation,
+        notes,
         fitness: Default::default(),
         probes: Default::default(),
         survival,
@@ -206,7 +219,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::critical(&node, "call-proposals", propose::forward(Arc::clone(&node), Lane::Calls, queued.calls));
     tasks::critical(&node, "lease", lease::run(Arc::clone(&node)));
     tasks::critical(&node, "beats", lease::fast::beat(Arc::clone(&node)));
-    tasks::critical(&node, "superseded", lease::leave_when_superseded(Arc::clone(&node)));
+    tasks::critical(&node, "superseded", superseded::leave_when_superseded(Arc::clone(&node)));
     tasks::critical(&node, "election-pacing", slow_disk::pace_elections(Arc::clone(&node)));
     tasks::restarted(&node, "raft-leader", leader::run);
     tasks::restarted(&node, "queue-wrap-up", wrap_up::run);
@@ -229,7 +242,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "storage-encryption", crate::raft::compaction::encrypt_when_possible);
     tasks::restarted(&node, "node-names", names::maintain_cache);
     tasks::restarted(&node, "peer-names", names::learn_from_peers);
-    tasks::restarted(&node, "lost-nodes", lost::probe_lost_voters);
+    tasks::restarted(&node, "lost-nodes", lost::probe_lost_nodes);
     tasks::restarted(&node, "ledger-reconciliation", reconciliation::reconcile_continuously);
     tracing::info!(node = %node.id(), incarnation = incarnation.0, %address, "node started");
     Ok(Running {
@@ -347,6 +360,7 @@ fn client_identity(
         address: record.cluster_address.clone(),
         name: record.name.clone(),
         earlier,
+        ..Client::default()
     }
 }
 

@@ -29,6 +29,13 @@ pub struct Status {
     /// All alerts, the critical ones first.
     #[serde(skip)]
     pub alerts: Vec<tandem_state::alerts::Alert>,
+    pub recovery: RecoveryStatus,
+}
+
+/// What is left of forced quorums and restores.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct RecoveryStatus {
+    pub lost_nodes: Vec<crate::LostNodeStatus>,
 }
 
 /// The failures that the cluster survives without an operator.

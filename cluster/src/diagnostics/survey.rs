@@ -84,6 +84,7 @@ impl Node {
             history_copies: nodes.iter().filter(|node| node.has_history()).count() as u64,
             nodes,
             alerts: Vec::new(),
+            recovery: self.notes.get().status(),
         };
         let alerts = crate::alerts::all(self, &status, reported).await;
         Status { alerts, ..status }
@@ -294,6 +295,7 @@ mod tests {
             missing_records: 0,
             lacks_history: false,
             survival: Default::default(),
+            notes: Default::default(),
             index_percent: None,
             has_quorum: None,
             refused: None,

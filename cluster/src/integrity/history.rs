@@ -42,6 +42,14 @@ impl Refusals {
         !self.by_peer.borrow().is_empty()
     }
 
+    pub(crate) fn exit(&self, why: String) {
+        self.fatal.send_replace(Some(why));
+    }
+
+    pub(crate) fn is_fatal(&self) -> bool {
+        self.fatal.borrow().is_some()
+    }
+
     /// Resolves with the reason when this node has to exit.
     pub(crate) async fn fatal(&self) -> String {
         let why = self.fatal.subscribe().wait_for(Option::is_some).await.ok().and_then(|why| why.clone());
@@ -63,7 +71,7 @@ pub(crate) async fn follow_refusals(node: Arc<Node>) {
             if !matches!(why, Refused::Removed(_)) {
                 node.starts.note_refusal(why.to_string());
             }
-            node.refusals.fatal.send_replace(Some(why.to_string()));
+            node.refusals.exit(why.to_string());
             return node.leave_raft().await;
         }
         node.shared.alerts.set("refusals", alerts(&node, &refusals));

@@ -331,12 +331,6 @@ pub(crate) async fn run(node: Arc<Node>) {
     }
 }
 
-/// Gives up the lease as soon as `force-quorum` is known to have excluded this node, however long its shutdown takes.
-pub(crate) async fn leave_when_superseded(node: Arc<Node>) {
-    node.peers.superseded().await;
-    let _goodbye = node.shared.leases.leave();
-}
-
 async fn send_command(node: Arc<Node>, command: Command) {
     if let Command::ExpireLease { node: expired, epoch, .. } = &command {
         tracing::warn!(node = %expired, %epoch, "a node did not renew its lease; declaring it down");

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use tandem_state::{ClusterId, Incarnation, NodeId, Role};
 
+use super::lost::{LostNode, Progress};
 use crate::storage::segment::{SegmentError, replace_file, sync_directory};
 
 /// A random id that `force-quorum` generates. Two survivors that are forced separately reach the same generation, and
@@ -111,6 +112,20 @@ pub(crate) fn exists(data: &Path) -> bool {
 }
 
 impl Identity {
+    /// The members that this node has declared lost when it had `forced_at`.
+    pub(crate) fn lost_nodes(&self, forced_at: Progress) -> impl Iterator<Item = LostNode> {
+        let (generation, survivor) = (self.generation.saturating_sub(1), self.node);
+        self.lost.iter().cloned().map(move |LostVoter { node, name, address }| LostNode {
+            node,
+            name,
+            address,
+            generation,
+            survivor,
+            forced_at,
+            ..LostNode::default()
+        })
+    }
+
     /// Writes the identity durably.
     pub(crate) fn store(&self, data: &Path) -> Result<CopyDetection, SegmentError> {
         let path = data.join(FILE);
@@ -252,16 +267,22 @@ pub(crate) fn has_run(data: &Path) -> bool {
     data.join(INCARNATION).exists()
 }
 
-/// Increments the incarnation number durably. Requires the directory lock.
-pub(crate) fn increment_incarnation(data: &Path, _lock: &DirectoryLock) -> Result<Incarnation, SegmentError> {
+/// The incarnation of the last start; 0 before the first.
+pub(crate) fn last_incarnation(data: &Path) -> Result<Incarnation, SegmentError> {
     let path: PathBuf = data.join(INCARNATION);
-    let last: u64 = match std::fs::read_to_string(&path) {
+    let last = match std::fs::read_to_string(&path) {
         Ok(text) => text.trim().parse().map_err(|_| SegmentError::corrupt(&path, 0, "it is not a number"))?,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => 0,
         Err(error) => return Err(SegmentError::io(&path, error)),
     };
-    replace_file(&path, format!("{}\n", last + 1).as_bytes())?;
-    Ok(Incarnation(last + 1))
+    Ok(Incarnation(last))
+}
+
+/// Increments the incarnation number durably. Requires the directory lock.
+pub(crate) fn increment_incarnation(data: &Path, _lock: &DirectoryLock) -> Result<Incarnation, SegmentError> {
+    let next = last_incarnation(data)?.0 + 1;
+    replace_file(&data.join(INCARNATION), format!("{next}\n").as_bytes())?;
+    Ok(Incarnation(next))
 }
 
 /// Decodes hexadecimal text.

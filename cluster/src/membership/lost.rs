@@ -1,8 +1,10 @@
-//! Probes the voters that were declared lost when this node's quorum was forced.
+//! Probes the members that were declared lost when a quorum was forced.
 //!
-//! A lost node that is still running learns of the higher generation and exits. A node that was also forced, separately
-//! from this one, belongs to another fork. The two reject each other ([`Refused::Fork`], or [`Refused::Generation`] if
-//! one was forced more often), and both report the split until one is shut down.
+//! A lost node that is still running learns of the higher generation, and [stays out](super::superseded). A node that
+//! was also forced, separately from this one, belongs to another fork. The two reject each other ([`Refused::Fork`], or
+//! [`Refused::Generation`] if one was forced more often), and both report the split until one is shut down.
+
+mod list;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,7 +13,10 @@ use std::time::Duration;
 use tandem_state::NodeId;
 use tokio::time::Instant;
 
-use crate::membership::identity::{Fork, LostVoter};
+pub use self::list::LostNodeStatus;
+pub(crate) use self::list::{LostNode, LostNodes, Progress};
+use crate::cluster::Cluster;
+use crate::membership::identity::Fork;
 use crate::node::Node;
 use crate::rpc::handshake::{HandshakeError, Refused};
 
@@ -49,13 +54,18 @@ impl Forks {
 impl Node {
     /// The running nodes of other forks, by their former names.
     pub(crate) fn other_forks(&self) -> Vec<(String, Fork)> {
-        let lost = |id| self.identity.lost.iter().find(|lost| lost.node == id);
-        let name = |id: NodeId| lost(id).map_or_else(|| id.to_string(), |lost| lost.name.clone());
+        let notes = self.notes.get();
+        let name = |id: NodeId| notes.lost.get(id).map_or_else(|| id.to_string(), |lost| lost.name.clone());
         self.forks.running().into_iter().map(|(id, fork)| (name(id), fork)).collect()
     }
 
-    /// A lost voter is no longer probed once another member uses its address.
-    fn should_probe(&self, lost: &LostVoter) -> bool {
+    /// Stores how far a node of an earlier generation has got.
+    pub(crate) fn note_progress(&self, lost: NodeId, progress: Progress) {
+        let _ = self.notes.change(|notes| notes.lost.note_seen(lost, progress));
+    }
+
+    /// A lost node is no longer probed once another member uses its address.
+    fn should_probe(&self, lost: &LostNode) -> bool {
         let view = self.shared.view.load();
         !view
             .nodes
@@ -65,12 +75,34 @@ impl Node {
     }
 }
 
-/// Probes the lost voters until the node stops.
-pub(crate) async fn probe_lost_voters(node: Arc<Node>) {
+impl Cluster {
+    /// Notes that a directory has been salvaged. `receipt` is from [`Salvaged`](crate::Salvaged).
+    pub fn note_salvaged(&self, receipt: &crate::SalvageReceipt) -> Result<(), String> {
+        let salvaged =
+            self.node().notes.change(|notes| notes.lost.note_salvaged(receipt.node, receipt.progress));
+        salvaged.map_err(|error| error.to_string())
+    }
+
+    /// Ends the alert about a lost node whose disk cannot be salvaged.
+    pub fn accept_lost_writes(&self, node: NodeId) -> Result<(), String> {
+        self.node().notes.change(|notes| notes.lost.give_up(node)).map_err(|error| error.to_string())
+    }
+}
+
+/// Probes the lost nodes until this node stops.
+pub(crate) async fn probe_lost_nodes(node: Arc<Node>) {
     let mut notified = BTreeSet::new();
     loop {
-        for lost in node.identity.lost.iter().filter(|lost| node.should_probe(lost)) {
-            match node.peers.probe(lost.node, &lost.address).await {
+        for lost in node.notes.get().lost.iter().filter(|lost| node.should_probe(lost)) {
+            let probed = node.peers.probe(lost.node, &lost.address).await;
+            if let Err(HandshakeError::Refused(Refused::Generation {
+                called, progress: Some(progress), ..
+            })) = &probed
+                && *called <= lost.generation
+            {
+                node.note_progress(lost.node, *progress);
+            }
+            match probed {
                 Err(
                     HandshakeError::Refused(Refused::Fork { called, .. })
                     | HandshakeError::Refusing(Refused::Fork { called, .. }),

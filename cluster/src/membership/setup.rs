@@ -11,7 +11,7 @@ use crate::config::CERTIFICATE_LIFETIME;
 use crate::leadership::clock::wall_s;
 use crate::membership::identity::{self, CopyDetection, DirectoryLock, Fork, Identity, LOCK};
 use crate::membership::invitation::JoinToken;
-use crate::rpc::handshake::{Client, Grant, HandshakeError, Key, ProcessStart, random, random_number};
+use crate::rpc::handshake::{Client, Grant, HandshakeError, Key, random, random_number};
 use crate::rpc::net;
 use crate::security::secrets::NodeSecrets;
 use crate::security::tls::{Authority, CertificateError, CertificateRequest, connect_pinned};
@@ -159,6 +159,7 @@ pub async fn join(data: &Path, token: &str, name: &str) -> Result<Joined, JoinEr
     let secrets =
         NodeSecrets { keys: grant.keys, authority: grant.authority, certificate, other_cas: Vec::new() };
     secrets.store(data).map_err(|e| io_error(data, e))?;
+    grant.notes.store(data).map_err(|e| io_error(data, e))?;
     if grant.encrypts {
         crate::security::encryption::request(data).map_err(|e| io_error(data, e))?;
     }
@@ -203,16 +204,7 @@ async fn request_grant(
     const TIMEOUT: Duration = Duration::from_secs(5);
     let late = wall_s() > token.until_s;
     let unreachable = |why: String| JoinError::Unreachable { address: address.to_owned(), why, late };
-    let introduction = Client {
-        cluster: token.cluster,
-        generation: 0,
-        fork: Fork::default(),
-        node,
-        start: ProcessStart::default(),
-        address: String::new(),
-        name: name.to_owned(),
-        earlier: Vec::new(),
-    };
+    let introduction = Client { cluster: token.cluster, node, name: name.to_owned(), ..Client::default() };
     let handshake = tokio::time::timeout(TIMEOUT, async {
         let stream = net::connect(address).await?;
         let mut link = connect_pinned(stream, token.cluster, token.pin).await?;

@@ -23,6 +23,7 @@ pub(crate) struct Starts {
     stored: Mutex<Stored>,
 }
 
+/// The checksum covers every field, so a new one needs another file.
 #[derive(Default, Record)]
 struct Stored {
     /// Oldest first.
@@ -36,6 +37,24 @@ struct Stored {
     refusal: Option<String>,
     #[n(4)]
     refused_peers: Vec<RefusedPeer>,
+    /// The CRC-32 of the record with 0 here. An older release leaves it 0.
+    #[n(5)]
+    checksum: u32,
+}
+
+impl Stored {
+    fn encode(&mut self) -> Vec<u8> {
+        self.checksum = 0;
+        self.checksum = crc32fast::hash(&encode(self));
+        encode(self)
+    }
+
+    /// A changed bit could hide a refusal.
+    fn decode(bytes: &[u8]) -> Result<Stored, String> {
+        let mut stored: Stored = read_message(bytes).map_err(|error| error.to_string())?;
+        let is_intact = stored.checksum == 0 || stored.encode() == bytes;
+        if is_intact { Ok(stored) } else { Err("its checksum does not match".to_owned()) }
+    }
 }
 
 /// A peer that this node has found to be an older copy.
@@ -54,9 +73,7 @@ impl Starts {
     pub(crate) fn open(data: &Path) -> Result<Starts, SegmentError> {
         let path = data.join(FILE);
         let stored = match std::fs::read(&path) {
-            Ok(bytes) => {
-                read_message(&bytes).map_err(|error| SegmentError::corrupt(&path, 0, error.to_string()))?
-            }
+            Ok(bytes) => Stored::decode(&bytes).map_err(|why| SegmentError::corrupt(&path, 0, why))?,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Stored::default(),
             Err(error) => return Err(SegmentError::io(&path, error)),
         };
@@ -65,7 +82,7 @@ impl Starts {
 
     /// Forgets everything, when an operator makes this node's history that of the cluster.
     pub(crate) fn clear(data: &Path) -> Result<(), SegmentError> {
-        replace_file(&data.join(FILE), &encode(&Stored::default()))
+        replace_file(&data.join(FILE), &Stored::default().encode())
     }
 
     fn stored(&self) -> MutexGuard<'_, Stored> {
@@ -75,7 +92,7 @@ impl Starts {
     fn change(&self, change: impl FnOnce(&mut Stored)) -> Result<(), SegmentError> {
         let mut stored = self.stored();
         change(&mut stored);
-        replace_file(&self.path, &encode(&*stored))
+        replace_file(&self.path, &stored.encode())
     }
 
     fn change_or_warn(&self, change: impl FnOnce(&mut Stored)) {
@@ -138,6 +155,22 @@ impl Starts {
                 stored.refused_peers.retain(|peer| peer.node != node);
                 stored.refused_peers.push(refused);
             });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_flipped_bit_hides_a_refusal() {
+        let whole = Stored { refusal: Some("replaced".into()), ..Stored::default() }.encode();
+        assert!(Stored::decode(&whole).is_ok());
+        for bit in 0..whole.len() * 8 {
+            let mut bytes = whole.clone();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            assert!(Stored::decode(&bytes).map_or(true, |stored| stored.refusal.is_some()), "bit {bit}");
         }
     }
 }

@@ -128,6 +128,11 @@ impl Log {
         (term, index.last_log_id().map_or(0, |last| last.index))
     }
 
+    /// The term and the index of the last entry.
+    pub(crate) fn last_entry(&self) -> (u64, u64) {
+        self.index().last_log_id().map_or((0, 0), |last| (last.leader_id.term, last.index))
+    }
+
     /// The index just before the first retained entry; 0 if nothing was purged.
     pub(crate) fn begins_after(&self) -> u64 {
         let index = self.index();

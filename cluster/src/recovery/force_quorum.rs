@@ -2,7 +2,7 @@
 //! single-node cluster. See `deploy/runbooks/quorum-lost.md`.
 //!
 //! Entries that the lost nodes acknowledged but the survivor never received are lost. The generation is incremented, so
-//! that a lost node that returns sees a higher one and exits. A random fork id keeps two separately forced survivors
+//! that a lost node that returns sees a higher one and stays out. A random fork id keeps two separately forced survivors
 //! from ever merging ([`crate::membership::lost`]).
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,8 +14,8 @@ use openraft::vote::RaftLeaderId;
 use openraft::{EntryPayload, Membership};
 use tandem_state::IntegrationAction;
 use tandem_state::{Batch, ClusterId, ClusterTime, Incarnation, NodeId, Origin, Principal, Proposal};
-use tokio::net::TcpStream;
 
+use super::notes::Notes;
 use super::offline::OfflineNode;
 use crate::cluster::StartError;
 use crate::integrity::failed_entry::FailedEntry;
@@ -25,6 +25,7 @@ use crate::membership::identity::{Fork, Identity, LostVoter};
 use crate::membership::starts::Starts;
 use crate::raft::{Entry, LogId, Vote};
 use crate::rpc::handshake::random_number;
+use crate::rpc::net;
 use crate::security::storage_key::DataDirectory;
 use crate::storage::archive::gaps::Gaps;
 
@@ -45,6 +46,8 @@ pub struct SurvivorInfo {
     pub last_time: ClusterTime,
     /// At most this many older recordings, messages and invoices are not on its disk.
     pub unfetched: u64,
+    /// Why the cluster has refused this node for good, if it has.
+    pub refusal: Option<String>,
 }
 
 /// Another voter.
@@ -181,6 +184,7 @@ impl OfflineNode {
             others: self.others(),
             last_log: self.last.index,
             last_time: self.state.time,
+            refusal: Starts::open(data).ok().and_then(|starts| starts.refusal()),
             unfetched: crate::storage::bundles::incomplete_rows(&data.join("files"), &self.state),
         }
     }
@@ -207,7 +211,7 @@ impl OfflineNode {
             return Err(ForceQuorumError::NotNamed(other.name.clone()));
         }
         for OtherVoter { name, address } in others {
-            let answered = tokio::time::timeout(ALIVE_WAIT, TcpStream::connect(&address)).await;
+            let answered = tokio::time::timeout(ALIVE_WAIT, net::connect(&address)).await;
             if matches!(answered, Ok(Ok(_))) {
                 return Err(ForceQuorumError::Alive { name, address });
             }
@@ -225,6 +229,9 @@ impl OfflineNode {
             lost: self.all_lost(),
             ..self.identity.clone()
         };
+        let mut notes = Notes::load(data)?;
+        identity.lost_nodes(self.progress(data)).for_each(|lost| notes.lost.add(&lost));
+        notes.store(data)?;
         identity.store(data)?;
         Starts::clear(data)?;
         halt::forget(data)?;

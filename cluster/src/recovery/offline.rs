@@ -1,5 +1,6 @@
 //! A stopped node's data directory, or a copy of it, with the state that its Raft log gives.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use openraft::storage::RaftLogReader;
@@ -10,7 +11,8 @@ use tandem_state::archive::Archived;
 use crate::cluster::StartError;
 use crate::config::Timing;
 use crate::integrity::failed_entry::{FailedEntry, RefusedEntries};
-use crate::membership::identity::{DirectoryLock, Identity};
+use crate::membership::identity::{self, DirectoryLock, Identity};
+use crate::membership::lost::Progress;
 use crate::raft::LogId;
 use crate::raft::log::Log;
 use crate::raft::snapshot::SnapshotFiles;
@@ -76,6 +78,11 @@ impl OfflineNode {
         }
         let last = applied.ok_or_else(|| damaged("the Raft log is empty: there is no state to recover"))?;
         Ok(OfflineNode { identity, state, membership, last, failed, replayed, log, _lock: lock })
+    }
+
+    pub(super) fn progress(&self, data: &Path) -> Progress {
+        let incarnation = identity::last_incarnation(data).unwrap_or_default();
+        Progress { incarnation, log: self.log.last_entry(), has_journal: crate::survival::has_journal(data) }
     }
 }
 

@@ -1,126 +1,198 @@
-//! Recovers the CDRs and payments that the cluster may lack from a lost or diverged node's data directory.
+//! Recovers what the cluster may lack from a lost or diverged node's data directory: CDRs, payments, and the list of
+//! other changes.
 //!
-//! These are the records in its archive, plus those that its Raft log produces but that it had not yet archived.
+//! These are the records in its archive, plus those that its Raft log produces but that it had not yet archived. A part
+//! that cannot be read costs only that part, and is listed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
+use std::path::Path;
 
 use tandem_encoding::{Record, encode};
-use tandem_state::archive::{ArchivePayload, Archived, Stream};
+use tandem_state::archive::{ArchivePayload, ArchiveRecord, Archived, Stream};
 use tandem_state::billing::EntryKind;
 use tandem_state::survival::EndedCall;
 use tandem_state::{Cdr, ClusterId, LedgerEntry, NodeId, TenantId};
 
-use super::offline::{OfflineNode, damaged, open_archive};
+use super::offline::{OfflineNode, open_archive};
 use crate::cluster::StartError;
 use crate::membership::identity::{Identity, from_hex, to_hex};
+use crate::membership::lost::Progress;
+use crate::membership::starts::Starts;
+use crate::membership::superseded;
 use crate::security::storage_key::DataDirectory;
+use crate::storage::archive::record::{StoredRecord, noun};
 use crate::storage::archive::store::ArchiveStore;
+use crate::storage::archive::{Archive, ArchiveError};
 use crate::version::read_stored;
 
 /// The result of [`salvage`].
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Salvaged {
     /// The node's cluster.
     pub cluster_id: ClusterId,
     /// That cluster's generation.
     pub generation: u64,
-    /// All its CDRs, oldest first.
-    pub cdrs: Vec<Cdr>,
+    /// All its CDRs with their log positions, oldest first.
+    pub cdrs: Vec<(u64, Cdr)>,
     /// The node.
     pub node: NodeId,
     /// The calls in its survival journal that its archive lacks.
     pub journal: Vec<EndedCall>,
-    /// Its ledger entries that no CDR or invoice brings back, oldest first.
-    pub payments: Vec<LedgerEntry>,
+    /// Its ledger entries that no CDR or invoice brings back, with their log positions, oldest first.
+    pub payments: Vec<(u64, LedgerEntry)>,
+    /// Its latest audit records, newest first.
+    pub changes: VecDeque<ArchiveRecord>,
     /// The names of its tenants. Two histories can give one ID to different tenants.
     pub tenants: BTreeMap<TenantId, String>,
     /// Set if the storage key is missing. The records that were only in the Raft log are then left out.
     pub key_error: Option<String>,
+    /// The older records that the node had yet to fetch, in words.
+    pub unfetched: Vec<String>,
+    /// The parts that are damaged, in words.
+    pub damaged: Vec<String>,
+    /// `None` unless all that the node had was read.
+    pub receipt: Option<SalvageReceipt>,
+}
+
+/// Tells the cluster how far a node's disk has been salvaged.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct SalvageReceipt {
+    #[n(1)]
+    pub(crate) node: NodeId,
+    #[n(2)]
+    pub(crate) progress: Progress,
 }
 
 /// Bytes read at once.
 const CHUNK_BYTES: usize = 4 * 1024 * 1024;
+/// The most audit records that are compared with the cluster's.
+const CHANGES_MAX: usize = 100_000;
 
 /// Reads a stopped node's data directory. The directory is opened as the node would open it: this locks it, truncates
 /// torn tails, writes durable marks and updates the index. It must therefore be writable, and may be a copy. No
 /// acknowledged record is removed.
 pub async fn salvage(directory: &DataDirectory) -> Result<Salvaged, StartError> {
-    match OfflineNode::open(directory).await {
+    let without_log = match OfflineNode::open(directory).await {
         Ok(node) => {
             node.log.close().await;
             let tenants =
                 node.state.index().by_name.iter().map(|(name, id)| (*id, name.to_string())).collect();
-            Ok(Salvaged { tenants, ..read(directory, &node.identity, &node.replayed).await? })
+            let found = Salvaged { tenants, ..Salvaged::default() }
+                .read(directory, &node.identity, &node.replayed)
+                .await;
+            let receipt = SalvageReceipt { node: found.node, progress: node.progress(&directory.path) };
+            return Ok(Salvaged { receipt: found.damaged.is_empty().then_some(receipt), ..found });
         }
         // The archive is not encrypted, and the key may have been lost with the machine.
-        Err(StartError::StorageKey(why)) => {
-            let (identity, _lock) = super::directory::lock(&directory.path)?;
-            Ok(Salvaged { key_error: Some(why), ..read(directory, &identity, &[]).await? })
+        Err(StartError::StorageKey(why)) => Salvaged { key_error: Some(why), ..Salvaged::default() },
+        Err(StartError::Damaged(why)) => {
+            let what = format!("the last records, which only the Raft log has: {why}");
+            Salvaged { damaged: vec![what], ..Salvaged::default() }
         }
-        Err(error) => Err(error),
-    }
+        Err(error) => return Err(error),
+    };
+    let (identity, _lock) = super::directory::lock(&directory.path)?;
+    Ok(without_log.read(directory, &identity, &[]).await)
 }
 
-async fn read(
-    directory: &DataDirectory,
-    of: &Identity,
-    replayed: &[Archived],
-) -> Result<Salvaged, StartError> {
-    let (archive, mut cdrs, mut payments) = (open_archive(directory)?, Vec::new(), Vec::new());
-    let read = [Stream::Cdrs, Stream::Ledger].into_iter().try_for_each(|stream| {
-        visit(&archive, stream, replayed, &mut |payload| match payload {
-            ArchivePayload::Cdr(cdr) => cdrs.push(*cdr),
-            ArchivePayload::Entry(entry) if is_payment(entry.entry.kind) => payments.push(*entry),
+/// Keeps a stopped node from ever starting again, if its cluster has reached a higher generation.
+pub fn keep_out(data: &Path, generation: u64) -> Result<(), StartError> {
+    let (identity, _lock) = super::directory::lock(data)?;
+    if generation > identity.generation {
+        Starts::open(data)?.note_refusal(superseded::refusal(generation, identity.generation));
+    }
+    Ok(())
+}
+
+impl Salvaged {
+    async fn read(mut self, directory: &DataDirectory, of: &Identity, replayed: &[Archived]) -> Salvaged {
+        (self.cluster_id, self.generation, self.node) = (of.cluster, of.generation, of.node);
+        let archive =
+            open_archive(directory).inspect_err(|error| self.damaged.push(format!("the archive: {error}")));
+        for stream in [Stream::Cdrs, Stream::Ledger, Stream::Audit] {
+            let count = archive.as_ref().map_or(0, |archive| self.read_stream(archive, stream));
+            let later = replayed.iter().map(|archived| &archived.record);
+            later
+                .filter(|record| record.stream == stream && record.seq >= count)
+                .for_each(|one| self.take(one.clone()));
+        }
+        if let Ok(archive) = archive {
+            archive.sync_handle().close().await;
+        }
+        let archived: BTreeSet<_> = self.cdrs.iter().map(|(_, cdr)| cdr.call).collect();
+        match crate::survival::read_journal(&directory.path) {
+            Ok(journal) => self.journal = journal.ended().collect(),
+            Err(error) => self.damaged.push(format!("the calls of survival mode: {error}")),
+        }
+        self.journal.retain(|call| call.cdrs.iter().any(|cdr| !archived.contains(&cdr.call)));
+        self
+    }
+
+    fn take(&mut self, record: ArchiveRecord) {
+        match record.payload {
+            ArchivePayload::Cdr(cdr) => self.cdrs.push((record.position, *cdr)),
+            ArchivePayload::Entry(entry) if is_payment(entry.entry.kind) => {
+                self.payments.push((record.position, *entry))
+            }
+            ArchivePayload::Audit(_) => {
+                self.changes.push_front(record);
+                self.changes.truncate(CHANGES_MAX);
+            }
             _ => {}
-        })
-    });
-    archive.sync_handle().close().await;
-    let (cluster_id, generation) = (of.cluster, of.generation);
-    let archived: BTreeSet<_> = cdrs.iter().map(|cdr| cdr.call).collect();
-    let mut journal: Vec<EndedCall> = crate::survival::read_journal(&directory.path)?.ended().collect();
-    journal.retain(|call| call.cdrs.iter().any(|cdr| !archived.contains(&cdr.call)));
-    read.map(|()| Salvaged {
-        cluster_id,
-        generation,
-        node: of.node,
-        journal,
-        cdrs,
-        payments,
-        tenants: BTreeMap::new(),
-        key_error: None,
-    })
+        }
+    }
+
+    /// Returns the number of records in the stream.
+    fn read_stream(&mut self, store: &ArchiveStore, stream: Stream) -> u64 {
+        let (archive, count) = (store.reader(), store.head(stream).count);
+        // Moved records are from closed months, which the cluster has too. The objects of a removed node are deleted.
+        let mut seq = archive.first_retained(stream).max(archive.end_of_moved(stream).unwrap_or(0));
+        if stream == Stream::Audit {
+            seq = seq.max(count.saturating_sub(CHANGES_MAX as u64));
+        }
+        while seq < count {
+            if let Some(gap) = archive.gap_at(stream, seq) {
+                self.unfetched.push(format!("{} {}", gap.to.count - seq, noun(stream)));
+                seq = gap.to.count;
+                continue;
+            }
+            let (found, end) = intact_from(&archive, stream, seq..count);
+            let records = Vec::from_iter(found.iter().filter_map(|stored| stored.decode().ok()));
+            let lost = (end - seq).saturating_sub(records.len() as u64);
+            self.damaged
+                .extend((lost > 0).then(|| format!("{lost} of the {} {seq} to {}", noun(stream), end - 1)));
+            records.into_iter().for_each(|record| self.take(record));
+            seq = end;
+        }
+        count
+    }
 }
 
 fn is_payment(kind: EntryKind) -> bool {
     matches!(kind, EntryKind::TopUp | EntryKind::PaymentReversal | EntryKind::Refund | EntryKind::Adjustment)
 }
 
-/// Visits a stream's records in the archive, and then the later ones among `replayed`.
-fn visit(
-    archive: &ArchiveStore,
+/// The intact ones among the first records of a range, and the number after those that were tried.
+fn intact_from(
+    archive: &Archive,
     stream: Stream,
-    replayed: &[Archived],
-    visit: &mut dyn FnMut(ArchivePayload),
-) -> Result<(), StartError> {
-    let count = archive.head(stream).count;
-    // Moved records are from closed months, which the cluster has too. The objects of a removed node are deleted.
-    let mut seq =
-        archive.reader().first_retained(stream).max(archive.reader().end_of_moved(stream).map_err(damaged)?);
-    while seq < count {
-        let found = archive.reader().shared.stored_from(stream, seq, CHUNK_BYTES).map_err(damaged)?;
-        if found.is_empty() {
-            return Err(damaged(format!("record {seq} of {count} {stream:?} is missing")));
+    Range { start, end }: Range<u64>,
+) -> (Vec<StoredRecord>, u64) {
+    let of_damaged_file = || -> Result<_, ArchiveError> {
+        let reader = archive.shared.reader(stream)?;
+        let file = reader.file_of(start)?;
+        let intact = reader.intact_records(&file)?.split_off(&start).into_values().map(StoredRecord);
+        let next_gap = archive.gap_after(stream, start).map_or(end, |gap| gap.from.count);
+        Ok((intact.collect(), file.end.min(next_gap).clamp(start + 1, end)))
+    };
+    match archive.shared.stored_from(stream, start, CHUNK_BYTES) {
+        Ok(found) if !found.is_empty() => {
+            let next = start + found.len() as u64;
+            (found, next)
         }
-        seq += found.len() as u64;
-        for stored in found {
-            visit(stored.decode().map_err(damaged)?.payload);
-        }
+        _ => of_damaged_file().unwrap_or((Vec::new(), end)),
     }
-    let later = replayed.iter().map(|archived| &archived.record);
-    later
-        .filter(|record| record.stream == stream && record.seq >= count)
-        .for_each(|one| visit(one.payload.clone()));
-    Ok(())
 }
 
 /// Encodes a salvaged record as text, for the API.

@@ -17,6 +17,7 @@ use super::wire::{FRAME_MAX, Frame, Kind, read};
 use super::{Lane, Link, Method};
 use crate::integrity::history::Refusals;
 use crate::membership::newest_seen::NewestSeen;
+use crate::membership::superseded::Generation;
 use crate::rpc::net;
 use crate::rpc::peer::PeerError;
 use crate::security::secrets::Secrets;
@@ -26,8 +27,6 @@ pub(crate) struct Peers {
     connector: Arc<Connector>,
     addresses: Arc<Addresses>,
     lanes: Mutex<HashMap<(NodeId, Lane), mpsc::Sender<Outgoing>>>,
-    /// The highest cluster generation seen so far.
-    highest_generation: Arc<watch::Sender<u64>>,
     stop: watch::Receiver<bool>,
 }
 
@@ -37,6 +36,7 @@ pub(crate) struct Connector {
     pub(crate) secrets: Arc<Secrets>,
     pub(crate) newest_seen: Arc<NewestSeen>,
     pub(crate) refusals: Arc<Refusals>,
+    pub(crate) generation: Arc<Generation>,
 }
 
 #[derive(Default)]
@@ -75,34 +75,12 @@ const DRAIN_TIMEOUT: Duration = Duration::from_millis(200);
 
 impl Peers {
     pub(crate) fn new(connector: Connector, stop: watch::Receiver<bool>) -> Peers {
-        Peers {
-            connector: Arc::new(connector),
-            addresses: Arc::default(),
-            lanes: Mutex::default(),
-            highest_generation: Arc::new(watch::Sender::new(0)),
-            stop,
-        }
+        Peers { connector: Arc::new(connector), addresses: Arc::default(), lanes: Mutex::default(), stop }
     }
 
     /// The identity that this node presents in handshakes.
     pub(crate) fn identity(&self) -> &Client {
         &self.connector.identity
-    }
-
-    /// Records a cluster generation that a peer reported.
-    pub(crate) fn observe_generation(&self, generation: u64) {
-        raise_generation(&self.highest_generation, generation);
-    }
-
-    /// Resolves once a generation higher than this node's has been seen.
-    pub(crate) async fn superseded(&self) -> u64 {
-        let mut highest_generation = self.highest_generation.subscribe();
-        let own = self.connector.identity.generation;
-        let latest = highest_generation.wait_for(|latest| *latest > own).await.map(|latest| *latest);
-        match latest {
-            Ok(latest) => latest,
-            Err(_) => std::future::pending().await,
-        }
     }
 
     /// Sets a peer's address.
@@ -188,6 +166,11 @@ impl Peers {
         tokio::time::timeout(CONNECT_TIMEOUT, attempt).await.unwrap_or_else(|_| Err(timed_out())).map(drop)
     }
 
+    /// Like [`Peers::probe`], at a member's known address.
+    pub(crate) async fn probe_member(&self, node: NodeId) -> Option<Result<(), HandshakeError>> {
+        Some(self.probe(node, &self.addresses.get(node)?).await)
+    }
+
     /// Connects to a node and waits until the connection closes.
     async fn watch(&self, node: NodeId) -> io::Result<()> {
         let address = self.addresses.get(node).ok_or(io::ErrorKind::AddrNotAvailable)?;
@@ -230,7 +213,6 @@ impl Peers {
             lane,
             connector: Arc::clone(&self.connector),
             addresses: Arc::clone(&self.addresses),
-            highest_generation: Arc::clone(&self.highest_generation),
             queue,
             refused: None,
             last_logged: String::new(),
@@ -252,7 +234,6 @@ struct LaneTask {
     lane: Lane,
     connector: Arc<Connector>,
     addresses: Arc<Addresses>,
-    highest_generation: Arc<watch::Sender<u64>>,
     queue: mpsc::Receiver<Outgoing>,
     /// The time and reason of the last failed attempt, and whether the port was closed.
     refused: Option<(Instant, String, bool)>,
@@ -311,12 +292,7 @@ impl LaneTask {
         );
         let result = match attempt {
             Ok(Ok(link)) => Ok(link),
-            Ok(Err(error)) => {
-                if let HandshakeError::Refused(Refused::Generation { called, .. }) = &error {
-                    raise_generation(&self.highest_generation, *called);
-                }
-                Err(format!("{address}: {error}"))
-            }
+            Ok(Err(error)) => Err(format!("{address}: {error}")),
             Err(_) => Err(format!("{address}: connection timed out")),
         };
         self.refused = result.as_ref().err().map(|why| (Instant::now(), why.clone(), is_closed));
@@ -350,7 +326,7 @@ impl LaneTask {
 }
 
 impl Connector {
-    /// Like [`Connector::connect`], and notes whether the peer rejects this node as a stale copy or as removed.
+    /// Like [`Connector::connect`], and notes whether the peer rejects this node as stale, removed or superseded.
     async fn dial(&self, address: &str, lane: Lane, node: NodeId) -> Result<Box<dyn Link>, HandshakeError> {
         let dialed = self.connect(address, lane, node).await;
         if let Err(HandshakeError::Refused(why)) = &dialed
@@ -362,6 +338,8 @@ impl Connector {
                 tracing::error!(%error, "cannot record on disk that this node was removed");
             }
             self.refusals.refused_by(node, why);
+        } else if let Err(HandshakeError::Refused(Refused::Generation { called, fork, .. })) = &dialed {
+            self.generation.observe(*called, *fork);
         } else if dialed.is_ok() {
             self.refusals.accepted_by(node);
         }
@@ -382,15 +360,11 @@ impl Connector {
         let stream = super::faults::wrap(stream, super::faults::LinkPeer::of(node));
         let ends = self.secrets.tls();
         let mut link = ends.connect(stream, self.identity.cluster, node).await?;
-        let (start, earlier) = self.identity.open(&mut link, lane, node).await?;
+        let client = Client { progress: Some(self.generation.progress()), ..self.identity.clone() };
+        let (start, earlier) = client.open(&mut link, lane, node).await?;
         self.newest_seen.check_peer(node, start, &earlier).map_err(HandshakeError::Refusing)?;
         Ok(link)
     }
-}
-
-fn raise_generation(highest_generation: &watch::Sender<u64>, generation: u64) {
-    highest_generation
-        .send_if_modified(|latest| std::mem::replace(latest, generation.max(*latest)) < generation);
 }
 
 fn refuse(outgoing: Outgoing, why: &str) {

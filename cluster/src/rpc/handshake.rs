@@ -16,6 +16,8 @@ use tandem_state::{ClusterId, Incarnation, NodeId, Role};
 use super::wire::{decode_plain, read_bytes, read_plain, write_plain};
 use super::{Lane, Link};
 use crate::membership::identity::Fork;
+use crate::membership::lost::Progress;
+use crate::recovery::notes::Notes;
 use crate::security::tls::{Authority, PeerCertificate};
 
 /// This release's protocol version. Each release supports its own and the previous one.
@@ -82,6 +84,12 @@ pub(crate) struct Hello {
     /// The client's starts before `start`, oldest first.
     #[n(9)]
     pub(crate) earlier: Vec<ProcessStart>,
+    /// An older release omits this field and the following ones.
+    #[n(10)]
+    pub(crate) progress: Option<Progress>,
+    /// The node on which the client's generation was forced.
+    #[n(11)]
+    pub(crate) survivor: Option<NodeId>,
 }
 
 /// The purpose of a connection.
@@ -166,6 +174,8 @@ pub(crate) struct Grant {
     /// The inviting node encrypts its storage, so the new node does so from its first start.
     #[n(10)]
     pub(crate) encrypts: bool,
+    #[n(11)]
+    pub(crate) notes: Notes,
 }
 
 /// Why a node refuses a connection. Both sides show the same text.
@@ -197,6 +207,11 @@ pub(crate) enum Refused {
         calling: u64,
         #[n(2)]
         called: u64,
+        /// The server's. An older release omits this field and the next.
+        #[n(3)]
+        fork: Option<Fork>,
+        #[n(4)]
+        progress: Option<Progress>,
     },
     #[error("node {called} is at this address, not node {wanted}")]
     #[n(4)]
@@ -208,7 +223,7 @@ pub(crate) enum Refused {
     },
     #[error(
         "node {node} had incarnation {seen} and now reports {shown}: another process runs under its ID, or its \
-         data directory is an older copy; join it as a new node, in an empty directory"
+         data directory is an older copy; salvage it, and then join it as a new node, in an empty directory"
     )]
     #[n(5)]
     Incarnation {
@@ -221,7 +236,7 @@ pub(crate) enum Refused {
     },
     #[error(
         "node {node} reports term {} and log position {}, but had term {} and position {}: its data directory is an \
-         older copy, or has lost writes; join it as a new node, in an empty directory", shown.0, shown.1, seen.0, seen.1
+         older copy, or has lost writes; salvage it, and then join it as a new node, in an empty directory", shown.0, shown.1, seen.0, seen.1
     )]
     #[n(6)]
     Behind {
@@ -328,7 +343,7 @@ pub(crate) trait Admission: Send + Sync {
 }
 
 /// The client's side of a new connection.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub(crate) struct Client {
     #[n(1)]
     pub(crate) cluster: ClusterId,
@@ -346,6 +361,10 @@ pub(crate) struct Client {
     pub(crate) name: String,
     #[n(8)]
     pub(crate) earlier: Vec<ProcessStart>,
+    #[n(9)]
+    pub(crate) progress: Option<Progress>,
+    #[n(10)]
+    pub(crate) survivor: Option<NodeId>,
 }
 
 /// The server's identity and nonce from an accepting `Welcome`.
@@ -369,6 +388,8 @@ impl Client {
             fork: self.fork,
             name: self.name.clone(),
             earlier: self.earlier.clone(),
+            progress: self.progress,
+            survivor: self.survivor,
         }
     }
 

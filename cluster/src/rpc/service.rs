@@ -15,12 +15,14 @@ use crate::diagnostics::status::{JoinStep, Joining, RaftRole, StorageState};
 use crate::leadership::clock::wall_ms;
 use crate::leadership::leader::NotLeader;
 use crate::membership::identity::Fork;
+use crate::membership::lost::Progress;
 use crate::membership::member::MemberRequest;
 use crate::node::Node;
 use crate::raft::messages::{Append, Appended, RequestVote, Transfer, Transferred, Voted};
 use crate::raft::network::{PartResponse, SnapshotPart};
 use crate::raft::snapshot::{IncomingSnapshot, SnapshotFile};
 use crate::raft::{Snapshot, SnapshotMeta};
+use crate::recovery::notes::Notes;
 use crate::rpc::Method;
 use crate::rpc::handshake::{Admission, Grant, Hello, Key, ProcessStart, Purpose, Refused};
 use crate::rpc::server::{ResponseFuture, Service};
@@ -104,6 +106,8 @@ pub(crate) struct Pong {
     pub(crate) lacks_history: bool,
     #[n(29)]
     pub(crate) survival: crate::SurvivalStatus,
+    #[n(30)]
+    pub(crate) notes: Notes,
 }
 
 impl Pong {
@@ -138,19 +142,10 @@ impl Admission for Node {
                 self.invitations.secret(invitation).map(Some)
             }
             Purpose::Lane { .. } if hello.generation != self.identity.generation => {
-                // Ignore a removed node's generation. Only a voter can have been forced into a quorum of its own.
-                let is_trusted =
-                    self.newest_seen.may_join(hello.node).is_ok() && self.voters().any(|id| id == hello.node);
-                if is_trusted && hello.generation > self.identity.generation {
-                    self.peers.observe_generation(hello.generation);
-                }
-                // A node that this one declared lost, and that was forced separately and more often.
-                let is_lost = self.identity.lost.iter().any(|lost| lost.node == hello.node);
-                if is_lost && hello.generation > self.identity.generation {
-                    self.forks.record(hello.node, hello.fork);
-                }
+                self.meet_other_generation(hello);
                 let (calling, called) = (hello.generation, self.identity.generation);
-                Err(Refused::Generation { calling, called })
+                let (fork, progress) = (Some(self.identity.fork), Some(self.generation.progress()));
+                Err(Refused::Generation { calling, called, fork, progress })
             }
             // Check the fork before the caller's membership, because each of two survivors has removed the other.
             Purpose::Lane { .. } if hello.fork != self.identity.fork => {
@@ -190,6 +185,7 @@ impl Admission for Node {
             members: self.member_addresses(),
             fork: self.identity.fork,
             non_voting,
+            notes: Notes::clone(&self.notes.get()),
         })
     }
 }
@@ -232,6 +228,12 @@ impl Service for Node {
                     encode(&())
                 }
                 Method::ProcessExited => encode(&self.on_exit_notice(from, decode(&payload)?).await?),
+                Method::Superseded => {
+                    if self.voters().any(|voter| voter == from) {
+                        self.generation.observe(decode(&payload)?, None);
+                    }
+                    Ok(Bytes::new())
+                }
                 Method::Ping => encode(&self.pong()),
                 Method::SentAlerts => encode(&self.shared.alerts.sent().page(decode(&payload)?)),
                 Method::HoldVersion => encode(&self.store_version_hold(decode(&payload)?).await?),
@@ -291,6 +293,29 @@ fn text(error: impl std::fmt::Display) -> String {
 }
 
 impl Node {
+    fn meet_other_generation(&self, hello: &Hello) {
+        // Only a voter can have been forced into a quorum of its own, and a removed node's word does not count.
+        let is_member = |id| self.newest_seen.may_join(id).is_ok() && self.voters().any(|voter| voter == id);
+        let has_joined_since =
+            self.newest_seen.may_join(hello.node).is_ok() && !self.others().contains(&hello.node);
+        if is_member(hello.node) || (has_joined_since && hello.survivor.is_some_and(is_member)) {
+            self.generation.observe(hello.generation, Some(hello.fork));
+        }
+        match self.notes.get().lost.get(hello.node) {
+            // It was forced separately, and more often.
+            Some(_) if hello.generation > self.identity.generation => {
+                self.forks.record(hello.node, hello.fork)
+            }
+            Some(lost) if hello.generation <= lost.generation => {
+                // An older release tells only where its log ended when it started.
+                let ProcessStart { incarnation, position, .. } = hello.start;
+                let at_start = Progress { incarnation, log: (0, position), has_journal: false };
+                self.note_progress(hello.node, hello.progress.unwrap_or(at_start));
+            }
+            Some(_) | None => {}
+        }
+    }
+
     /// Members and their addresses.
     fn member_addresses(&self) -> Vec<(NodeId, String)> {
         let view = self.shared.view.load();
@@ -360,6 +385,7 @@ impl Node {
             missing_records: self.archive.missing_records() + self.bundles.unfetched(),
             lacks_history: self.archive.lacks_history(),
             survival: self.survival_status(),
+            notes: Notes::clone(&self.notes.get()),
         }
     }
 

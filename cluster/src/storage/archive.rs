@@ -249,6 +249,16 @@ impl Archive {
         Ok(Page { items, next_cursor: (from > oldest).then(|| from.to_string()) })
     }
 
+    /// Whether another history has this record where this archive has none, or another one. An expired one does not
+    /// count.
+    pub fn lacks(&self, other: &ArchiveRecord) -> Result<bool, ArchiveError> {
+        let own = self.shared.stored_from(other.stream, other.seq, 1)?.into_iter().next();
+        let Some(own) = own else { return Ok(true) };
+        // An erasure can have changed the rest of either record.
+        let origin = |record: &ArchiveRecord| (record.position, record.retained_since());
+        Ok(own.as_floor().is_none() && origin(&own.decode()?) != origin(other))
+    }
+
     /// The ledger of an account, newest first.
     pub fn ledger(
         &self,

@@ -14,6 +14,10 @@ const FILE: &str = "survival-journal";
 /// The file is rewritten when it has this many outdated records beyond as many as it needs.
 const OUTDATED_MAX: usize = 1_000;
 
+pub(crate) fn exists(data: &Path) -> bool {
+    data.join(FILE).exists()
+}
+
 /// Reads the journal of a node that does not run. A record that a crash has torn is left out.
 pub(crate) fn read(data: &Path) -> Result<Journal, SegmentError> {
     let path = data.join(FILE);
@@ -40,7 +44,7 @@ fn framed(entries: &[JournalEntry]) -> Vec<u8> {
 
 impl JournalFile {
     pub(super) fn of(data: &Path) -> JournalFile {
-        JournalFile { data: data.to_owned(), records: (!data.join(FILE).exists()).then_some(0) }
+        JournalFile { data: data.to_owned(), records: (!exists(data)).then_some(0) }
     }
 
     /// Whether a journal with this many calls is to be written whole.

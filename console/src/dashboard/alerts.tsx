@@ -74,6 +74,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   data_damaged: [t("Damaged data"), cluster],
   books_differ: [t("Ledger does not reconcile"), cluster],
   cluster_forked: [t("Cluster forked"), cluster],
+  lost_node_served: [t("Lost node needs a salvage"), cluster],
   state_diverged: [t("Replicas differ"), cluster],
   apply_failed: [t("Raft log entry failed"), cluster],
   job_failing: [t("Background job failing"), cluster],

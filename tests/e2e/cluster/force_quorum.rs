@@ -5,6 +5,7 @@ use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::{Demo, tandem};
 use crate::support::eventually;
 use crate::support::phone::Phone;
+use serde_json::json;
 use std::io::Write;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -68,11 +69,7 @@ fn force_quorum_makes_the_survivor_a_single_node_cluster_and_keeps_lost_nodes_ou
         let nodes = status["nodes"].as_array()?;
         (status["quorum"] == true && nodes.len() == 1 && nodes[0]["state"] == "up").then_some(status)
     });
-    assert_eq!(
-        (&status["generation"], status["leader"].as_str()),
-        (&serde_json::json!(2), Some("n3")),
-        "{status}"
-    );
+    assert_eq!((&status["generation"], status["leader"].as_str()), (&json!(2), Some("n3")), "{status}");
     let fork = status["fork"].as_str().expect("a fork ID").to_owned();
     let (code, out, error) = demo.cli(3, &["cluster", "status"]);
     assert!(code == 0 && out.contains(&format!("(generation 2, fork {fork})")), "{out}{error}");
@@ -107,6 +104,58 @@ fn force_quorum_makes_the_survivor_a_single_node_cluster_and_keeps_lost_nodes_ou
     });
     let (code, _, error) = demo.cli(3, &["cluster", "hash"]);
     assert_eq!(code, 0, "{error}");
+}
+
+#[test]
+fn an_old_majority_that_has_served_stays_out_for_good_and_is_alerted_until_it_is_salvaged() {
+    let demo = Demo::start();
+    demo.apply(&json!({
+        "rate_decks": [{"name": "retail", "currency": "GBP", "rates": [{"prefix": "+44", "per_minute": "0.60"}]}],
+        "tenants": [{"name": "acme", "currency": "GBP", "account": {"balance": "50.00", "rate_deck": "retail"}}],
+    }));
+    let id = demo.json(3, &["cluster", "status"])["cluster_id"].as_str().expect("an id").to_owned();
+    demo.kill_watchdogs(&[1, 2, 3]);
+    let (code, message) = force_quorum(&demo, 3, &["n1", "n2"], &id);
+    assert_eq!(code, 0, "{message}");
+    [1, 2].into_iter().for_each(|node| demo.restart(node));
+    eventually(LONG, "the old majority has a quorum", || {
+        (demo.get(1, "/readyz").ok()?.0 == 200).then_some(())
+    });
+    let (code, _, error) =
+        demo.cli(1, &["account", "top-up", "acme", "7", "--reason", "at the old majority"]);
+    assert_eq!(code, 0, "{error}");
+    let (code, _, error) = demo.cli(1, &["token", "create", "--id", "only-there", "--role", "operator"]);
+    assert_eq!(code, 0, "{error}");
+
+    let old = [demo.pid(1), demo.pid(2)];
+    demo.restart(3);
+    old.into_iter().for_each(|pid| demo.await_exit(pid));
+    await_raised(&demo, 3, AlertKind::LostNodeServed);
+    demo.kill_watchdogs(&[3]);
+    for node in [1, 2] {
+        let config = demo.dir.join(format!("n{node}/tandem.toml"));
+        let run = Command::new(tandem())
+            .args(["node", "run", "--config"])
+            .arg(config)
+            .output()
+            .expect("tandem runs");
+        let error = String::from_utf8_lossy(&run.stderr);
+        assert!(run.status.code() == Some(78) && error.contains("tandem salvage"), "{run:?}");
+    }
+
+    demo.restart(3);
+    eventually(LONG, "n3 is back", || (demo.get(3, "/readyz").ok()?.0 == 200).then_some(()));
+    await_raised(&demo, 3, AlertKind::LostNodeServed);
+    let (code, _, error) = demo.cli(3, &["salvage", &demo.dir.join("n1/data").to_string_lossy()]);
+    assert!(
+        code == 0 && error.contains("1 payments brought over") && error.contains("only-there"),
+        "{error}"
+    );
+    let (code, _, error) = demo.cli(3, &["salvage", "--accept-lost-writes", "n9"]);
+    assert!(code == 1 && error.contains("no node that was declared lost"), "{error}");
+    let (code, _, error) = demo.cli(3, &["salvage", "--accept-lost-writes", "n2"]);
+    assert_eq!(code, 0, "{error}");
+    await_cleared(&demo, 3, AlertKind::LostNodeServed);
 }
 
 #[test]

@@ -61,6 +61,7 @@ impl Admission for TestServer {
             fork: self.fork,
             non_voting: false,
             encrypts: false,
+            notes: Notes::default(),
         })
     }
 }
@@ -74,7 +75,7 @@ fn client() -> Client {
         start: HERE,
         address: "127.0.0.1:1".into(),
         name: "n2".into(),
-        earlier: Vec::new(),
+        ..Client::default()
     }
 }
 

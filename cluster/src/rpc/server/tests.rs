@@ -99,16 +99,7 @@ async fn connect_member(secrets: &Secrets, to: SocketAddr) -> Result<Box<dyn Lin
     let mut link = secrets.tls().connect(stream, CLUSTER, HERE).await?;
     let start = ProcessStart { incarnation: Incarnation(1), ..ProcessStart::default() };
     let (cluster, fork, address) = (CLUSTER, Fork::default(), String::new());
-    let client = Client {
-        cluster,
-        generation: 1,
-        fork,
-        node: MEMBER,
-        start,
-        address,
-        name: String::new(),
-        earlier: Vec::new(),
-    };
+    let client = Client { cluster, generation: 1, fork, node: MEMBER, start, address, ..Client::default() };
     client.open(&mut link, Lane::Application, HERE).await?;
     Ok(link)
 }

@@ -158,6 +158,16 @@ impl Archive {
         self.missing_records() > 0 || self.shared.index().is_ok_and(|index| index.percent_done().is_some())
     }
 
+    /// The stream's first gap that ends after the record `seq`.
+    pub(crate) fn gap_after(&self, stream: Stream, seq: u64) -> Option<Gap> {
+        self.shared.gaps.after(stream, seq)
+    }
+
+    /// The gap in which the record `seq` is.
+    pub(crate) fn gap_at(&self, stream: Stream, seq: u64) -> Option<Gap> {
+        self.gap_after(stream, seq).filter(|gap| gap.from.count <= seq)
+    }
+
     pub(crate) fn next_gap(&self) -> Option<Gap> {
         self.shared.gaps.all.load().first().copied()
     }

@@ -40,6 +40,18 @@ pub(crate) fn directory(stream: Stream) -> &'static str {
     }
 }
 
+/// A stream's records, in messages.
+pub(crate) fn noun(stream: Stream) -> &'static str {
+    match stream {
+        Stream::Cdrs => "CDRs",
+        Stream::Events => "events",
+        Stream::Audit => "audit records",
+        Stream::Ledger => "ledger entries",
+        Stream::Chat => "chat records",
+        Stream::Queues => "records of the queue log",
+    }
+}
+
 const FLOOR: u8 = 2;
 
 /// The segment payload of one record: the 32-byte chain hash that includes the record, then the record.

@@ -7,6 +7,7 @@ pub mod certificate;
 pub(super) mod cluster;
 pub mod cluster_time;
 pub mod cluster_version;
+pub mod recovery;
 pub mod survival;
 pub mod task;
 pub(super) mod trace;

@@ -124,6 +124,8 @@ kinds! {
         "Balances, invoices, ledger and CDRs do not agree",
     ClusterForked "cluster_forked" "TandemTwoForks" Page 0 "quorum-lost"
         "Two survivors were forced apart, and both run",
+    LostNodeServed "lost_node_served" "TandemLostNodeServed" Page 0 "quorum-lost"
+        "A node that was declared lost has writes that the cluster lacks, and is not salvaged yet",
     StateDiverged "state_diverged" "TandemStateDiverged" Page 0 "state-diverged"
         "The nodes' replicated states differ, or nodes run on older copies of their disks",
     ApplyFailed "apply_failed" "TandemApplyFailed" Page 0 "apply-failed"

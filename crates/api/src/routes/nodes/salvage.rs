@@ -5,17 +5,19 @@ mod payments;
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use tandem_state::archive::{ArchivePayload, ArchiveRecord};
 use tandem_state::survival::{EndedCall, SurvivalAction};
 use tandem_state::{Cdr, Command, LedgerEntry, Record, Refusal, Reply, TenantId};
 use utoipa::ToSchema;
 
 use crate::api::Api;
-use crate::change::{JsonRequest, execute, internal_key};
+use crate::change::{JsonRequest, execute, internal_key, write_audit_record};
 use crate::problem::Problem;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
+use crate::time::rfc3339;
 use crate::views::SalvageView;
 
 /// Maximum number of CDRs, and of payments, per request.
@@ -49,6 +51,18 @@ pub(crate) struct SalvageBody {
     /// Node. The ID of the node, which `journal` needs. Example: `"5f0c9d1e2b3a4c77"`.
     #[serde(default)]
     node: String,
+    /// Changes. Up to 256 audit records, in the same form. The response lists those that the cluster lacks.
+    /// Example: `[]`.
+    #[serde(default)]
+    changes: Vec<String>,
+    /// Receipt. Says how far the node's disk has been salvaged, which ends the alert `lost_node_served`. Only `tandem
+    /// salvage` can make one. Example: `""`.
+    #[serde(default)]
+    receipt: String,
+    /// Accept lost writes. The name or ID of a lost node whose disk cannot be salvaged. This ends its alert
+    /// `lost_node_served`. Example: `""`.
+    #[serde(default)]
+    accept_lost_writes: String,
 }
 
 /// Import salvaged CDRs and payments
@@ -87,7 +101,42 @@ pub(crate) async fn salvage(
         };
         outcome.add_to(&mut report, &tenant, &entry);
     }
+    report.changes_left = changes_left(&api, decode("changes", &body.changes)?).await?;
+    if !body.receipt.is_empty() {
+        let receipt = tandem_cluster::salvaged_from_text(&body.receipt);
+        let receipt = receipt.ok_or_else(|| Problem::invalid("receipt", "is not from `tandem salvage`"))?;
+        api.cluster.note_salvaged(&receipt).map_err(Problem::unavailable)?;
+    }
+    if !body.accept_lost_writes.is_empty() {
+        accept_lost_writes(&api, session, &body.accept_lost_writes).await?;
+    }
     Ok(JsonResponse::ok(api.cluster.applied(), report))
+}
+
+async fn changes_left(api: &Api, records: Vec<ArchiveRecord>) -> Result<Vec<String>, Problem> {
+    let archive = api.cluster.archive();
+    let compare = move || -> Result<_, Problem> {
+        let mut left = Vec::new();
+        for record in &records {
+            if let ArchivePayload::Audit(audit) = &record.payload
+                && archive.lacks(record)?
+            {
+                left.push(format!("{} {}", rfc3339(audit.at), audit.action));
+            }
+        }
+        Ok(left)
+    };
+    blocking(compare).await?
+}
+
+async fn accept_lost_writes(api: &Api, session: &Session, wanted: &str) -> Result<(), Problem> {
+    let mut lost = api.cluster.status().await.recovery.lost_nodes;
+    lost.retain(|node| node.name == wanted || node.id.to_string() == wanted);
+    if lost.is_empty() {
+        return Err(Problem::invalid("accept_lost_writes", "no node that was declared lost has this name"));
+    }
+    write_audit_record(api, session, None, format!("accept the lost writes of node {wanted}")).await?;
+    lost.iter().try_for_each(|node| api.cluster.accept_lost_writes(node.id)).map_err(Problem::unavailable)
 }
 
 fn decode<T: Record>(field: &'static str, texts: &[String]) -> Result<Vec<T>, Problem> {

@@ -58,6 +58,9 @@ pub struct StatusView {
     /// Alerts. The first 20 alerts on which an operator has to act. `/v1/alerts` lists all.
     #[serde(default)]
     pub alerts: Vec<StatusAlertView>,
+    /// Recovery. What is left of forced quorums and restores. `null` from a node of release 1.0.
+    #[serde(default)]
+    pub recovery: Option<super::recovery::RecoveryView>,
 }
 
 /// An alert in the cluster's status.
@@ -273,6 +276,7 @@ impl From<Status> for StatusView {
                 runbook: alert.kind.declaration().runbook.to_owned(),
             });
         StatusView {
+            recovery: Some(status.recovery.into()),
             cluster_id: status.cluster_id.to_string(),
             generation: status.generation,
             fork: status.fork,
@@ -358,4 +362,8 @@ pub struct SalvageView {
     /// Example: `["acme: -20.00 at 2026-03-02T09:00:00Z (goodwill): it is a refund or a correction"]`.
     #[serde(default)]
     pub payments_left: Vec<String>,
+    /// Changes left to staff. The audit records that only the salvaged node has, newest first. No change is repeated,
+    /// except the payments that are booked. Example: `["2026-03-02T09:00:00Z put extension acme/101"]`.
+    #[serde(default)]
+    pub changes_left: Vec<String>,
 }

@@ -1,0 +1,80 @@
+//! What a cluster knows about its recoveries (decision 0186).
+//!
+//! The notes are not in the Raft log, because they must work without a quorum and under any state machine version. Each
+//! node keeps them in a file, gets them when it joins, and merges those in its peers' ping responses. No merge takes
+//! anything back, so the order does not matter.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use arc_swap::ArcSwap;
+use tandem_encoding::Record;
+
+use crate::diagnostics::status::RecoveryStatus;
+use crate::membership::lost::LostNodes;
+use crate::storage::checked_file;
+use crate::storage::segment::SegmentError;
+
+const FILE: &str = "recovery";
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub(crate) struct Notes {
+    #[n(1)]
+    pub(crate) lost: LostNodes,
+}
+
+impl Notes {
+    pub(crate) fn load(data: &Path) -> Result<Notes, SegmentError> {
+        Ok(checked_file::read(&data.join(FILE))?.unwrap_or_default())
+    }
+
+    /// A cluster that was never recovered has no file.
+    pub(crate) fn store(&self, data: &Path) -> Result<(), SegmentError> {
+        if *self == Notes::default() { Ok(()) } else { checked_file::write(&data.join(FILE), self) }
+    }
+
+    pub(crate) fn merge(&mut self, other: &Notes) {
+        self.lost.merge(&other.lost);
+    }
+
+    pub(crate) fn status(&self) -> RecoveryStatus {
+        RecoveryStatus { lost_nodes: self.lost.statuses() }
+    }
+}
+
+/// The notes of a running node.
+pub(crate) struct NotesFile {
+    data: PathBuf,
+    current: ArcSwap<Notes>,
+    /// Held during a change. True while the file is behind.
+    is_unwritten: Mutex<bool>,
+}
+
+impl NotesFile {
+    pub(crate) fn open(data: &Path) -> Result<NotesFile, SegmentError> {
+        let current = ArcSwap::from_pointee(Notes::load(data)?);
+        Ok(NotesFile { data: data.to_owned(), current, is_unwritten: Mutex::new(false) })
+    }
+
+    pub(crate) fn get(&self) -> Arc<Notes> {
+        self.current.load_full()
+    }
+
+    /// Writes the file if anything changes, which is rare. A full disk must not hide an alert, so the change holds in
+    /// memory also after an error, and the next call writes it.
+    pub(crate) fn change(&self, change: impl FnOnce(&mut Notes)) -> Result<(), SegmentError> {
+        let mut is_unwritten = self.is_unwritten.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut notes = Notes::clone(&self.get());
+        change(&mut notes);
+        if !*is_unwritten && notes == *self.get() {
+            return Ok(());
+        }
+        let stored = notes.store(&self.data);
+        if let (Err(error), false) = (&stored, *is_unwritten) {
+            tracing::error!(%error, "cannot store what this node knows about the cluster's recovery");
+        }
+        *is_unwritten = stored.is_err();
+        self.current.store(Arc::new(notes));
+        stored
+    }
+}
