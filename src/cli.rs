@@ -57,6 +57,17 @@ pub(crate) struct Cli {
     pub(crate) command: Command,
 }
 
+/// The server of an `s3://` address.
+#[derive(Debug, clap::Args)]
+pub(crate) struct BucketArgs {
+    /// The S3 endpoint. The key comes from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+    #[arg(long, value_name = "URL")]
+    pub(crate) s3_url: Option<String>,
+    /// The bucket's region
+    #[arg(long, value_name = "REGION", default_value = "us-east-1")]
+    pub(crate) s3_region: String,
+}
+
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Run a cluster on this machine, by default of three nodes, with two tenants of ten extensions each
@@ -275,6 +286,9 @@ pub(crate) enum Command {
         /// Read the data directory of the stopped node with this configuration file, and use no API
         #[arg(long, value_name = "FILE")]
         config: Option<PathBuf>,
+        /// Go on without a file that no reachable node has intact. With --config, the backup always does, and lists it
+        #[arg(long)]
+        skip_damaged: bool,
         #[command(flatten)]
         remote: Remote,
     },
@@ -290,12 +304,11 @@ pub(crate) enum Command {
         /// s3://BUCKET/PREFIX/backups/NAME
         #[arg(value_name = "FILE")]
         file: PathBuf,
-        /// The S3 endpoint. The key comes from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
-        #[arg(long, value_name = "URL")]
-        s3_url: Option<String>,
-        /// The bucket's region
-        #[arg(long, value_name = "REGION", default_value = "us-east-1")]
-        s3_region: String,
+        #[command(flatten)]
+        bucket: BucketArgs,
+        /// Go on without the records and files of a piece that is damaged or missing, and list them
+        #[arg(long)]
+        skip_damaged: bool,
         /// The node's configuration file; its data directory must be empty
         #[arg(long, value_name = "FILE")]
         config: PathBuf,

@@ -3,6 +3,7 @@
 mod account;
 mod accounting;
 mod backup;
+mod backup_source;
 mod bans;
 mod bucket_backup;
 mod call_control;
@@ -37,6 +38,7 @@ mod reconcile;
 mod refuse_entry;
 mod registrations;
 mod resources;
+mod restore;
 mod runbook;
 mod salvage;
 mod setup;
@@ -194,11 +196,12 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Objects(command) => run_objects(command),
         Command::Token(command) => run_token(command),
         Command::Backup { file, config: Some(config), .. } => backup::backup_stopped(&config, &file),
-        Command::Backup { file, config: None, remote } => {
-            with_client(&remote, |client| backup::backup(client, file))
+        Command::Backup { file, config: None, skip_damaged, remote } => {
+            with_client(&remote, |client| backup::backup(client, file, skip_damaged))
         }
-        Command::Restore { file, s3_url, s3_region, config } => {
-            wait(backup::restore(&file, s3_url, s3_region, &config))
+        Command::Restore { file, bucket, skip_damaged, config } => {
+            let options = tandem_cluster::RestoreOptions { skips_damaged: skip_damaged };
+            wait(restore::restore(&file, bucket, &config, options))
         }
         Command::Salvage { data: None, accept_lost_writes, remote, .. } => with_client(&remote, |client| {
             salvage::accept_lost_writes(client, accept_lost_writes.unwrap_or_default())
@@ -239,7 +242,14 @@ fn run_cluster(command: ClusterCommand) -> anyhow::Result<()> {
         ClusterCommand::TransferLeader { node, remote } => {
             with_client(&remote, |client| cluster::transfer_leader(client, node, remote.format()))
         }
-        ClusterCommand::ForceQuorum { config, lost } => wait(force_quorum::force_quorum(&config, &lost)),
+        ClusterCommand::ForceQuorum { config, lost, history_from, bucket, accept_missing_history } => {
+            wait(force_quorum::force_quorum(
+                &config,
+                &lost,
+                history_from.map(|file| (file, bucket)),
+                accept_missing_history,
+            ))
+        }
         ClusterCommand::Dns { domain, remote } => {
             with_client(&remote, |client| cluster::dns::dns(client, domain, remote.format()))
         }

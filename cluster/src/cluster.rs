@@ -31,7 +31,7 @@ use crate::legacy;
 use crate::membership::invitation::JoinToken;
 use crate::membership::member::MemberRequest;
 use crate::node::Node;
-use crate::recovery::backup::{BackupError, BackupHead};
+use crate::recovery::backup::{BackupError, BackupHead, MissingFiles};
 use crate::rpc::Method;
 use crate::rpc::peer::{PeerError, PeerHandler};
 use crate::storage::archive::Archive;
@@ -433,8 +433,13 @@ impl Cluster {
     }
 
     /// Writes a backup of the state and the archive, encrypted with a passphrase. Blocks the calling thread.
-    pub fn backup(&self, passphrase: &str, to: impl std::io::Write) -> Result<BackupHead, BackupError> {
-        self.node().backup(passphrase, to)
+    pub fn backup(
+        &self,
+        passphrase: &str,
+        missing: MissingFiles,
+        to: impl std::io::Write,
+    ) -> Result<BackupHead, BackupError> {
+        self.node().backup(passphrase, missing, to)
     }
 
     /// Runs the health checks of this node and its peers. Works without a quorum.

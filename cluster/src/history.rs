@@ -31,6 +31,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) async fn run(node: Arc<Node>) {
     let (peers, mut failures, mut why) = (PeerFetch::of(&node), 0, String::new());
     loop {
+        node.archive.set_lost(&node.notes.get().lost_records);
         publish(&node, (failures >= FAILURES_MAX).then_some(&why));
         let Some(gap) = node.archive.next_gap() else {
             tokio::time::sleep(PAUSE).await;
@@ -61,15 +62,10 @@ fn publish(node: &Node, failure: Option<&String>) {
 
 /// At most one segment is in memory.
 async fn fill_one_file(node: &Node, peers: &PeerFetch, gap: Gap) -> Result<(), String> {
-    let (mut records, mut bytes, mut head) = (Vec::new(), 0, gap.from);
-    while bytes < node.timing.segment_bytes && head.count < gap.to.count {
-        let Some(more) = next_records(peers, gap.stream, head, gap.to).await else { break };
-        for stored in &more {
-            head = stored.follow(head).unwrap_or(head);
-            bytes += stored.0.len() as u64;
-        }
-        records.extend(more);
-    }
+    let records = match node.archive.in_place_of_gap(gap.stream, gap.from.count, node.timing.segment_bytes) {
+        Some(placeholders) => placeholders,
+        None => fetch_one_file(node, peers, gap).await,
+    };
     if records.is_empty() {
         return Err("no reachable node has them".to_owned());
     }
@@ -79,6 +75,19 @@ async fn fill_one_file(node: &Node, peers: &PeerFetch, gap: Gap) -> Result<(), S
         false => Err("its disk has no space for them".to_owned()),
     };
     tokio::task::spawn_blocking(fill).await.map_err(|error| error.to_string())?
+}
+
+async fn fetch_one_file(node: &Node, peers: &PeerFetch, gap: Gap) -> Vec<StoredRecord> {
+    let (mut records, mut bytes, mut head) = (Vec::new(), 0, gap.from);
+    while bytes < node.timing.segment_bytes && head.count < gap.to.count {
+        let Some(more) = next_records(peers, gap.stream, head, gap.to).await else { break };
+        for stored in &more {
+            head = stored.follow(head).unwrap_or(head);
+            bytes += stored.0.len() as u64;
+        }
+        records.extend(more);
+    }
+    records
 }
 
 /// Fetches archive records from peers.

@@ -61,15 +61,18 @@ pub use membership::invitation::{invited_node, invited_role, inviting_addresses,
 pub use membership::lost::LostNodeStatus;
 pub use membership::setup::{InitError, Initialised, JoinError, Joined, cluster_of, init, init_with, join};
 pub use membership::version_hold::MemberVersion;
+pub use recovery::backup::fill::fill_history;
+pub use recovery::backup::losses::{Inventory, Loss};
 pub use recovery::backup::pieces::{PieceName, PieceSink, PieceSource, Pieces};
+pub use recovery::backup::restore::{RestoreOptions, Restored, restore};
 pub use recovery::backup::stopped::{StoppedBackupError, backup_stopped};
 pub use recovery::backup::tenant::{
     ArchiveTotals, Copied, TenantArchiveError, TenantArchiveReader, VerifiedArchive, abandon_part,
     export_tenant_of_backup, install_part,
 };
-pub use recovery::backup::{BackupError, BackupHead, RestoreError, Restored, restore};
+pub use recovery::backup::{BackupError, BackupHead, MissingFiles, RestoreError};
 pub use recovery::force_quorum::{
-    ForceQuorumError, ForcedQuorum, OtherVoter, SurvivorInfo, examine, force_quorum,
+    ForceQuorumError, ForcedQuorum, MissingHistory, OtherVoter, SurvivorInfo, examine, force_quorum,
 };
 pub use recovery::offline::{RefuseEntryError, refuse_entry};
 pub use recovery::relocate::{MoveError, move_data};

@@ -590,7 +590,10 @@ async fn a_restore_marks_the_cdrs_of_the_calls_that_it_ends() {
     world.propose(0, create_call(world.node(0), 3)).await.outcome.unwrap();
     let (_dir, restored) = world.start_restored().await;
     assert_eq!(restored.view().billing.restored_cdrs(), Some((2, 1)));
-    assert_eq!(restored.archive().cdrs_from(2, 9).unwrap()[0].cause, tandem_state::Cause::NodeLost);
+    assert_eq!(
+        restored.archive().cdrs_from(2, 9).unwrap()[0].as_ref().unwrap().cause,
+        tandem_state::Cause::NodeLost
+    );
     restored.shutdown().await;
     world.stop().await;
 }

@@ -83,7 +83,8 @@ async fn every_kind_of_read_returns_intact_data_and_repairs_the_local_copy() {
     flip(&world, 1, hash);
     world.flip_record(1, "events", 9);
     let cluster = node.clone();
-    let backup = move || cluster.backup("open sesame, please", std::io::sink());
+    let backup =
+        move || cluster.backup("open sesame, please", tandem_cluster::MissingFiles::Fail, std::io::sink());
     tokio::task::spawn_blocking(backup).await.unwrap().unwrap();
     assert!(is_repaired());
     world.assert_equal().await;

@@ -236,8 +236,20 @@ async fn separately_forced_survivors_never_merge_and_both_report_the_fork() {
         world.kill(at).await;
     }
     let names = |names: [&str; 2]| names.map(str::to_owned);
-    let one = tandem_cluster::force_quorum(&world.data(1), &names(["n1", "n3"])).await.unwrap();
-    let other = tandem_cluster::force_quorum(&world.data(2), &names(["n1", "n2"])).await.unwrap();
+    let one = tandem_cluster::force_quorum(
+        &world.data(1),
+        &names(["n1", "n3"]),
+        tandem_cluster::MissingHistory::Refuse,
+    )
+    .await
+    .unwrap();
+    let other = tandem_cluster::force_quorum(
+        &world.data(2),
+        &names(["n1", "n2"]),
+        tandem_cluster::MissingHistory::Refuse,
+    )
+    .await
+    .unwrap();
     assert_eq!((one.generation, other.generation), (2, 2));
     assert_ne!(one.fork, other.fork);
 
@@ -285,8 +297,20 @@ async fn separately_forced_survivors_of_different_generations_report_the_fork() 
         world.kill(at).await;
     }
     let names = |names: [&str; 2]| names.map(str::to_owned);
-    tandem_cluster::force_quorum(&world.data(1), &names(["n1", "n3"])).await.unwrap();
-    tandem_cluster::force_quorum(&world.data(2), &names(["n1", "n2"])).await.unwrap();
+    tandem_cluster::force_quorum(
+        &world.data(1),
+        &names(["n1", "n3"]),
+        tandem_cluster::MissingHistory::Refuse,
+    )
+    .await
+    .unwrap();
+    tandem_cluster::force_quorum(
+        &world.data(2),
+        &names(["n1", "n2"]),
+        tandem_cluster::MissingHistory::Refuse,
+    )
+    .await
+    .unwrap();
     force_once_more(&world.data(2));
     world.restart(1).await;
     world.restart(2).await;

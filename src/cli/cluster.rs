@@ -200,6 +200,15 @@ pub(crate) enum ClusterCommand {
         /// A voter that is lost and powered off. Every other voter must be named
         #[arg(long, value_name = "NODE", required = true, num_args = 1..)]
         lost: Vec<String>,
+        /// If this node was still fetching the history, first take those records from this backup, as `tandem restore`
+        /// names it. The passphrase comes from TANDEM_PASSPHRASE
+        #[arg(long, value_name = "FILE")]
+        history_from: Option<PathBuf>,
+        #[command(flatten)]
+        bucket: super::BucketArgs,
+        /// Go on without the old CDRs, ledger entries and other records that this node lacks. They are lost for good
+        #[arg(long)]
+        accept_missing_history: bool,
     },
     /// Print the DNS records by which a tenant's phones find the nodes and fail over between the sites
     #[command(after_help = "Example:\n  tandem cluster dns acme.example")]

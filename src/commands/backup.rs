@@ -1,15 +1,13 @@
-//! `tandem backup` and `tandem restore`.
+//! `tandem backup`.
 
 use std::fs::File;
-use std::io::{self, BufReader, IsTerminal, Read, Write};
+use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use serde_json::json;
 use tandem_api::{BACKUP_FAILED, PASSPHRASE_MIN};
-use tandem_cluster::{BackupHead, PieceName, RestoreError, Restored};
 use tandem_integrations::buckets::HistoryObjects;
-use tandem_integrations::buckets::PIECES;
 use tandem_transport::http::HttpClient;
 
 use super::bucket_backup::download_runtime;
@@ -17,12 +15,17 @@ use super::owner::switch_to_owner;
 use crate::client::Client;
 use crate::config::Config;
 use crate::failure::refused;
-use crate::output::{print, progress};
+use crate::output::{escape_controls, print, progress};
 
 /// Writes a backup to a file that must not exist yet.
-pub(super) async fn backup(client: Client, file: PathBuf) -> anyhow::Result<()> {
+pub(super) async fn backup(client: Client, file: PathBuf, skip_damaged: bool) -> anyhow::Result<()> {
     let passphrase = passphrase()?;
-    let (new, body) = (NewFile::create(&file)?, json!({ "passphrase": passphrase }));
+    let new = NewFile::create(&file)?;
+    // A node of release 1.0 refuses the field.
+    let body = match skip_damaged {
+        true => json!({ "passphrase": passphrase, "skip_damaged": true }),
+        false => json!({ "passphrase": passphrase }),
+    };
     let bytes = client.post_download("/v1/cluster/backup", &body, &mut Download::new(&new.file)).await?;
     new.keep()?;
     print(&format!("{}: {bytes} bytes\n", file.display()))
@@ -44,8 +47,14 @@ pub(super) fn backup_stopped(config: &Path, file: &Path) -> anyhow::Result<()> {
                 tandem_cluster::backup_stopped(&config.data_directory(), objects, &passphrase, &new.file)
                     .await;
             let hint = "the node must be stopped; for a running one, leave out --config";
-            let head = written.map_err(|error| refused(error.to_string(), hint))?;
+            let (head, losses) = written.map_err(|error| refused(error.to_string(), hint))?;
             progress(&format!("the backup has the state at Raft log position {}", head.position));
+            for loss in losses {
+                progress(&format!(
+                    "the node lacks this, and so does the backup: {}",
+                    escape_controls(&loss.to_string())
+                ));
+            }
             Ok(())
         })
     };
@@ -134,88 +143,6 @@ impl<W: Write> Write for Download<W> {
     fn flush(&mut self) -> io::Result<()> {
         self.file.flush()
     }
-}
-
-/// Restores a backup into the configured data directory, as the first node of a new cluster.
-pub(super) async fn restore(
-    file: &Path,
-    s3_url: Option<String>,
-    s3_region: String,
-    config: &Path,
-) -> anyhow::Result<()> {
-    let config = Config::load(config)?;
-    let passphrase = passphrase()?;
-    let (from, bucket): (Box<dyn Read>, _) = match file.to_str().and_then(|file| file.strip_prefix("s3://")) {
-        Some(address) => {
-            let (bucket, key) = super::bucket_backup::open(address, s3_url, s3_region).await?;
-            (Box::new(bucket.open(&key).map_err(|error| with_hint(error.into()))?), Some(bucket))
-        }
-        None => {
-            let opened =
-                File::open(file).map_err(|error| refused(format!("{}: {error}", file.display()), ""));
-            (Box::new(opened?), None)
-        }
-    };
-    let pieces = |name: &PieceName| match &bucket {
-        Some(bucket) => bucket.read(&format!("{PIECES}/{name}")),
-        None => piece_beside(file, name),
-    };
-    super::storage_key::create_and_announce(&config)?;
-    switch_to_owner(&config.data)?;
-    let restored =
-        tandem_cluster::restore(&config.data_directory(), BufReader::new(from), &pieces, &passphrase).await;
-    let Restored { node, head, is_migrated, object_stores } = restored.map_err(with_hint)?;
-    print(&format!("{}\n", node.cluster_id))?;
-    if is_migrated {
-        progress("migrated the backup from format 0 (commit e41f597) to the current format");
-    }
-    for name in object_stores {
-        progress(&format!(
-            "object store {name} is read-only now; set `read_only: false` once the old cluster is gone for good"
-        ));
-    }
-    progress(&restore_summary(&head, &config));
-    Ok(())
-}
-
-/// Reads a piece from beside the backup, or from beside its folder, as in a copy of the bucket.
-pub(super) fn piece_beside(backup: &Path, name: &PieceName) -> io::Result<Vec<u8>> {
-    let folder = backup.parent().unwrap_or(Path::new(""));
-    let base = if folder.join(PIECES).exists() { folder.to_owned() } else { folder.join("..") };
-    let path = base.join(PIECES).join(name.to_string());
-    std::fs::read(&path).map_err(|error| io::Error::other(format!("{}: {error}", path.display())))
-}
-
-fn restore_summary(head: &BackupHead, config: &Config) -> String {
-    let names = ["CDRs", "events", "audit records", "ledger entries", "chat records"];
-    let records = head.records.iter().zip(names).map(|(count, name)| format!("{count} {name}"));
-    let records = records.collect::<Vec<_>>().join(", ");
-    format!(
-        "restored cluster {} at Raft log position {} as a new cluster, with {records}.\n\
-         Tokens remain valid; phones must register again. Do not run the old cluster on the same addresses.\n\
-         next: tandem node run --config {}; then `tandem cluster invite` for two more nodes",
-        head.cluster_id,
-        head.position,
-        config.path.display()
-    )
-}
-
-fn with_hint(error: RestoreError) -> anyhow::Error {
-    let hint = match &error {
-        RestoreError::Directory(_) => "restore creates a new node: give it an empty data directory",
-        RestoreError::Io(_) | RestoreError::Decryption(_) => {
-            "check the passphrase and the file; nothing was restored"
-        }
-        RestoreError::Newer(_) => {
-            "restore it with the release that wrote it, or a later one; nothing was restored"
-        }
-        RestoreError::Piece(_) => {
-            "restore from s3://, or copy the bucket's folder backup-pieces beside the file, for the node's user to \
-             read; nothing was restored"
-        }
-        RestoreError::Damaged(_) => "use another backup file; nothing was restored",
-    };
-    refused(error.to_string(), hint)
 }
 
 /// Reads the passphrase from TANDEM_PASSPHRASE, or else one line of standard input.

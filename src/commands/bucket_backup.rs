@@ -9,12 +9,13 @@ use crate::output::progress;
 
 const HINT: &str = "check the address, --s3-url, --s3-region and the key; nothing was restored";
 
-/// Finds `BUCKET/PREFIX/backups/NAME`, or the newest backup of `BUCKET/PREFIX`. Returns the bucket and the key.
+/// Finds `BUCKET/PREFIX/backups/NAME`, or the newest backup of `BUCKET/PREFIX`. Returns the bucket, the name, and
+/// the names of all its backups, oldest first.
 pub(super) async fn open(
     address: &str,
     url: Option<String>,
     region: String,
-) -> anyhow::Result<(BlockingBucket, String)> {
+) -> anyhow::Result<(BlockingBucket, String, Vec<String>)> {
     let (bucket, prefix, name) = split(address);
     let url = url.ok_or_else(|| refused("the S3 endpoint is missing", "give it with --s3-url"))?;
     let store = ObjectStore {
@@ -26,11 +27,15 @@ pub(super) async fn open(
         secret_access_key: Secret(variable("AWS_SECRET_ACCESS_KEY")?),
         ..ObjectStore::default()
     };
-    let name = select(&store, name).await?;
+    let open = || Bucket::open(&HttpClient::default(), &store).map_err(|error| refused(error.text, HINT));
+    let names = open()?
+        .backups()
+        .await
+        .map_err(|error| refused(format!("cannot list the backups: {}", error.text), HINT))?;
+    let name = select(&store, &names, name)?;
     progress(&format!("restoring {name}"));
-    let bucket = Bucket::open(&HttpClient::default(), &store).map_err(|error| refused(error.text, HINT))?;
-    let bucket = BlockingBucket::new(bucket, download_runtime()?);
-    Ok((bucket, format!("{BACKUPS}/{name}")))
+    // A connection belongs to the runtime that has opened it.
+    Ok((BlockingBucket::new(open()?, download_runtime()?), name, names))
 }
 
 /// A backup or a restore blocks its thread, so its downloads need another.
@@ -57,12 +62,7 @@ fn variable(name: &str) -> anyhow::Result<String> {
     std::env::var(name).map_err(|_| refused(format!("{name} is not set"), hint))
 }
 
-async fn select(store: &ObjectStore, wanted: Option<&str>) -> anyhow::Result<String> {
-    let bucket = Bucket::open(&HttpClient::default(), store).map_err(|error| refused(error.text, HINT))?;
-    let names = bucket
-        .backups()
-        .await
-        .map_err(|error| refused(format!("cannot list the backups: {}", error.text), HINT))?;
+fn select(store: &ObjectStore, names: &[String], wanted: Option<&str>) -> anyhow::Result<String> {
     match (wanted, names.last()) {
         (_, None) => Err(refused(
             format!("the bucket has no backup under the prefix {:?}", store.prefix),

@@ -1,20 +1,30 @@
 //! `tandem cluster force-quorum`: offline recovery after the permanent loss of a quorum.
 
 use std::io::BufRead;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use tandem_cluster::{ForceQuorumError, StartError, SurvivorInfo};
+use tandem_cluster::{ForceQuorumError, MissingHistory, StartError, SurvivorInfo};
 
+use super::backup_source::BackupSource;
 use super::owner::switch_to_owner;
+use crate::cli::BucketArgs;
 use crate::config::Config;
 use crate::failure::refused;
 use crate::output::{print, progress};
 
 /// Shows the surviving node's state, asks for the cluster's ID as confirmation, and makes the node the only voter.
-pub(super) async fn force_quorum(config: &Path, lost: &[String]) -> anyhow::Result<()> {
+pub(super) async fn force_quorum(
+    config: &Path,
+    lost: &[String],
+    history: Option<(PathBuf, BucketArgs)>,
+    accepts_missing: bool,
+) -> anyhow::Result<()> {
     let config = Config::load(config)?;
-    switch_to_owner(&config.data)?;
+    match history {
+        Some((file, bucket)) => fill_history(&config, &file, bucket).await?,
+        None => switch_to_owner(&config.data)?,
+    }
     let survivor = tandem_cluster::examine(config.data_directory()).await.map_err(with_hint)?;
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     progress(&confirmation_prompt(&survivor, lost, now));
@@ -26,15 +36,34 @@ pub(super) async fn force_quorum(config: &Path, lost: &[String]) -> anyhow::Resu
             "run the command again and type the ID shown above",
         ));
     }
-    let forced = tandem_cluster::force_quorum(config.data_directory(), lost).await.map_err(with_hint)?;
+    let missing = if accepts_missing { MissingHistory::Accept } else { MissingHistory::Refuse };
+    let forced =
+        tandem_cluster::force_quorum(config.data_directory(), lost, missing).await.map_err(with_hint)?;
     let (name, generation, fork) = (&survivor.name, forced.generation, forced.fork);
     print(&format!("{name} is the only voter of generation {generation}, fork {fork}\n"))?;
+    survivor.missing_history.iter().for_each(|records| progress(&format!("lost for good: {records}")));
     progress(&format!(
         "next: tandem node run --config {}; then `tandem cluster invite` for two new nodes with empty data \
          directories.\n\
          Never start a lost node again. Before you wipe its disk, run `tandem salvage DIR` on its data directory: that \
          imports its CDRs and payments.",
         config.path.display()
+    ));
+    Ok(())
+}
+
+/// The records are the node's own, so it keeps them also if no quorum is forced after all.
+async fn fill_history(config: &Config, file: &Path, bucket: BucketArgs) -> anyhow::Result<()> {
+    let (source, passphrase) = (BackupSource::find(file, bucket).await?, super::backup::passphrase()?);
+    let from = source.open()?;
+    switch_to_owner(&config.data)?;
+    let filled =
+        tandem_cluster::fill_history(&config.data_directory(), from, &|name| source.piece(name), &passphrase)
+            .await;
+    let hint = "stop the node, and give the latest backup of this cluster; no quorum was forced";
+    progress(&format!(
+        "took {} records from the backup",
+        filled.map_err(|error| refused(error.to_string(), hint))?
     ));
     Ok(())
 }
@@ -53,9 +82,11 @@ fn confirmation_prompt(survivor: &SurvivorInfo, lost: &[String], now: Duration) 
         format!("The cluster has refused this node: {why}.\nGo on only if that cluster is lost too.\n")
     });
     let refusal = refusal.unwrap_or_default();
+    let history: String =
+        survivor.missing_history.iter().map(|records| format!("This node lacks {records}.\n")).collect();
     format!(
         "cluster    {}, generation {}\nthis node  {}\nothers     {}\nits log    ends at position {}, {} s ago\n\n\
-         {refusal}{unfetched}Anything committed after that is lost. If {} still run somewhere, you will have a split brain:\n\
+         {refusal}{history}{unfetched}Anything committed after that is lost. If {} still run somewhere, you will have a split brain:\n\
          power them off first. To continue, type the cluster's id:",
         survivor.cluster_id,
         survivor.generation,
@@ -79,7 +110,8 @@ fn with_hint(error: ForceQuorumError) -> anyhow::Error {
         ForceQuorumError::Directory(_) => "the node must be stopped, and its data directory intact",
         ForceQuorumError::FailedEntry(_) => "refuse that entry first: see `tandem runbook apply-failed`",
         ForceQuorumError::MissingHistory(_) => {
-            "use another survivor, or restore a backup: see `tandem runbook quorum-lost`"
+            "take them from a backup with --history-from, and give up the rest with --accept-missing-history: see \
+             `tandem runbook quorum-lost`"
         }
         ForceQuorumError::NotAVoter(_) => "use the directory of a voter",
         ForceQuorumError::NoSuchVoter { .. } | ForceQuorumError::NotNamed(_) => {
@@ -110,6 +142,7 @@ mod tests {
             last_time: ClusterTime(4_000),
             unfetched: 7,
             refusal: None,
+            missing_history: Vec::new(),
         };
         let text = confirmation_prompt(&survivor, &["n1".into()], Duration::from_secs(64));
         assert!(text.contains("ends at position 120, 60 s ago"), "{text}");

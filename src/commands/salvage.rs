@@ -30,7 +30,7 @@ pub(super) async fn run(
     let storage_key = key.map_or(KeyLocation::Unspecified, KeyLocation::Required);
     let directory = DataDirectory { path, storage_key };
     let found = tandem_cluster::salvage(&directory).await;
-    let found = found.map_err(|error| refused(error.to_string(), advice(&error)))?;
+    let mut found = found.map_err(|error| refused(error.to_string(), advice(&error)))?;
     let status: StatusView = client.get("/v1/cluster", &[]).await?;
     let ours = found.cluster_id.to_string();
     if status.cluster_id != ours {
@@ -41,7 +41,15 @@ pub(super) async fn run(
     if let Err(error) = tandem_cluster::keep_out(&directory.path, status.generation) {
         progress(&format!("cannot mark the directory, so never start its node again: {error}"));
     }
-    let mut totals = SalvageView::default();
+    // The balances have what the cluster's lost records have booked, although no search finds those.
+    let lost = status.recovery.iter().flat_map(|recovery| &recovery.lost_records);
+    let booked_until = lost.map(|records| records.position).max().unwrap_or(0);
+    let mut totals = SalvageView {
+        known: found.cdrs.extract_if(.., |(position, _)| *position <= booked_until).count() as u64,
+        payments_known: found.payments.extract_if(.., |(position, _)| *position <= booked_until).count()
+            as u64,
+        ..SalvageView::default()
+    };
     for body in requests(&found) {
         let one: SalvageView = client.post(PATH, &[], &body).await?;
         totals.imported += one.imported;

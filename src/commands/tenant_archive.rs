@@ -16,7 +16,8 @@ use tandem_integrations::buckets::Bucket;
 use tandem_state::config::ObjectStore;
 use tandem_state::object_store::StoredObject;
 
-use super::backup::{Download, NewFile, passphrase, piece_beside};
+use super::backup::{Download, NewFile, passphrase};
+use super::backup_source::piece_beside;
 use super::scoped;
 use crate::client::Client;
 use crate::failure::refused;

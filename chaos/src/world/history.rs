@@ -69,7 +69,8 @@ impl History {
             | ArchivePayload::Audit(_)
             | ArchivePayload::Entry(_)
             | ArchivePayload::Chat(_)
-            | ArchivePayload::Queue(_) => None,
+            | ArchivePayload::Queue(_)
+            | ArchivePayload::Lost => None,
         })
     }
 }

@@ -66,7 +66,7 @@ fn feeds(node: &Node) -> Vec<Alert> {
         view.find::<CdrFeed>(TenantId::PROVIDER, name).filter(|feed| !feed.writes_files())?;
         let waiting = count.saturating_sub(next);
         metrics::gauge!("tandem_cdr_feed_backlog", "feed" => name.clone()).set(waiting as f64);
-        let oldest = node.archive.cdrs_from(next, 1).ok()?.pop().filter(|cdr| !cdr.is_imported())?.end;
+        let oldest = node.archive.cdrs_from(next, 1).ok()?.pop()?.filter(|cdr| !cdr.is_imported())?.end;
         let delay_ms = Some(view.time.since_ms(oldest)).filter(|ms| *ms > FEED_DELAY_MAX_MS)?;
         let message = format!("The CDR feed {name} is {} behind; CDRs waiting: {waiting}.", span(delay_ms));
         Some(Alert::warning(AlertKind::FeedBacklog, name, message).since(oldest))

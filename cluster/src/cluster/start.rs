@@ -195,6 +195,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         stop,
         identity,
     });
+    node.archive.set_lost(&node.notes.get().lost_records);
     ca_replacement::warn_if_incomplete(&node);
     let (archive, log) = (stores.archive.sync_handle(), stores.log.clone());
     let refused = RefusedEntries::load(data)?;

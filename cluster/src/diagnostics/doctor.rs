@@ -132,6 +132,7 @@ impl Node {
             Finding::bad("membership", Level::Failure, format!("the cluster refuses this node: {why}"), todo)
         }));
         found.extend(forks(self.identity.generation, self.identity.fork, &self.other_forks()));
+        found.extend(lost_records(&status.recovery.lost_records));
         found.push(certificate(self.secrets.current().certificate.until_s, wall_s()));
         found.push(self.encryption_finding());
         for record in peers.iter().chain([&self.record]) {
@@ -240,6 +241,14 @@ pub(crate) fn forks(generation: u64, own: Fork, others: &[(String, Fork)]) -> Op
         format!("{here}; {} runs as a separate cluster", named.join(", ")),
         "two survivors were forced apart: shut one down permanently; see deploy/runbooks/quorum-lost.md",
     ))
+}
+
+/// An operator has accepted the loss, and nothing is left to do.
+fn lost_records(lost: &[crate::archive::LostRecords]) -> Option<Finding> {
+    let named: Vec<String> = lost.iter().take(NAMED_MAX).map(ToString::to_string).collect();
+    let more = if lost.len() > NAMED_MAX { ", and more" } else { "" };
+    (!lost.is_empty())
+        .then(|| Finding::ok("lost history", format!("a recovery has given up {}{more}", named.join(", "))))
 }
 
 fn reachability(peer: &NodeRecord, answer: Option<&PeerProbe>) -> Finding {

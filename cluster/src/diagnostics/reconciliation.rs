@@ -126,6 +126,8 @@ struct Reconciler {
     audit: Audit,
     /// The records of each stream that the last checkpoint has.
     saved: [u64; 3],
+    /// If records are lost: each account's differences at the first comparison. Only a change of them is an alarm.
+    unexplained: Option<BTreeMap<TenantId, (i128, i128)>>,
 }
 
 #[derive(Debug)]
@@ -161,6 +163,7 @@ impl Default for Reconciler {
             sums: BTreeMap::new(),
             audit: Audit::default(),
             saved: [0; 3],
+            unexplained: None,
         }
     }
 }
@@ -201,7 +204,7 @@ impl Reconciler {
                 sum.ledger = sum.ledger.plus(sums.ledger);
             }
         }
-        Ok(is_done.then(|| self.mismatches(state)))
+        Ok(is_done.then(|| self.mismatches(archive, state)))
     }
 
     /// Starts again at the state's floor if CDRs have expired that were not read. The state has their sums.
@@ -219,20 +222,31 @@ impl Reconciler {
     }
 
     /// One text for each account that has a difference.
-    fn mismatches(&mut self, state: &State) -> Vec<String> {
+    fn mismatches(&mut self, archive: &Archive, state: &State) -> Vec<String> {
         let sums_of = |tenant: TenantId| self.sums.get(&tenant).copied().unwrap_or_default();
         let mut found: BTreeMap<TenantId, Vec<String>> = BTreeMap::new();
         let imported = state.imports.unmatched_costs();
-        for (tenant, account) in state.billing.accounts() {
+        let differences = state.billing.accounts().iter().map(|(tenant, account)| {
             let Sums { entries, calls, .. } = sums_of(*tenant);
             let calls = calls - imported.get(tenant).map_or(0, |cost| i128::from(cost.0));
-            let off = entries - i128::from(account.balance.0);
+            (*tenant, (entries - i128::from(account.balance.0), calls))
+        });
+        let differences: BTreeMap<_, _> = differences.collect();
+        if self.tallies.iter().any(|tally| archive.shared.has_lost(tally.stream)) {
+            self.unexplained.get_or_insert_with(|| differences.clone());
+        }
+        for (tenant, (off, calls)) in differences {
+            let known =
+                self.unexplained.as_ref().and_then(|all| all.get(&tenant).copied()).unwrap_or_default();
+            let (off, calls) = (off - known.0, calls - known.1);
             if (off, calls) != (0, 0) {
-                found.insert(*tenant, vec![format!("ledger {off:+}, CDRs {calls:+} millionths")]);
+                found.insert(tenant, vec![format!("ledger {off:+}, CDRs {calls:+} millionths")]);
             }
         }
-        for (tenant, difference) in self.audit.differences(state, |tenant| sums_of(tenant).ledger) {
-            found.entry(tenant).or_default().push(difference);
+        if !archive.shared.has_lost(Stream::Ledger) {
+            for (tenant, difference) in self.audit.differences(state, |tenant| sums_of(tenant).ledger) {
+                found.entry(tenant).or_default().push(difference);
+            }
         }
         found
             .into_iter()
@@ -276,7 +290,10 @@ impl StreamTally {
                     }
                     continue;
                 }
-                ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Queue(_) => continue,
+                ArchivePayload::Event(_)
+                | ArchivePayload::Audit(_)
+                | ArchivePayload::Queue(_)
+                | ArchivePayload::Lost => continue,
             };
             if sums != Sums::default() {
                 self.pending.push_back((record.number, tenant, sums));

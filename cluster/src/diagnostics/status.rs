@@ -36,6 +36,8 @@ pub struct Status {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct RecoveryStatus {
     pub lost_nodes: Vec<crate::LostNodeStatus>,
+    #[serde(skip)]
+    pub lost_records: Vec<crate::archive::LostRecords>,
 }
 
 /// The failures that the cluster survives without an operator.

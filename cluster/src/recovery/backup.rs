@@ -11,49 +11,40 @@
 
 mod bundles;
 mod encryption;
+pub(crate) mod fill;
 mod format0;
+pub(crate) mod losses;
 pub(crate) mod pieces;
 mod reader;
+pub(crate) mod restore;
 pub(crate) mod stopped;
 pub(crate) mod tenant;
 
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt::Display;
-use std::io::{self, BufWriter, Read, Write};
+use std::io::{self, BufWriter, Write};
 use std::ops::Range;
-use std::path::Path;
 use std::sync::Arc;
 
-use openraft::vote::RaftLeaderId;
-use openraft::{BasicNode, Membership};
 use sha2::{Digest, Sha256};
 use tandem_encoding::Record;
 use tandem_encoding::{ApplyVersion, encode};
 use tandem_state::archive::{Stream, StreamHead};
 use tandem_state::bundles::{BundleKey, FileRef};
-use tandem_state::{
-    Batch, ClusterId, ClusterTime, Command, FileHash, Incarnation, NodeId, Origin, Principal, Proposal, State,
-};
+use tandem_state::{ClusterId, ClusterTime, FileHash, NodeId, State};
 
-use crate::config::Timing;
-use crate::leadership::clock::wall_ms;
 use crate::legacy;
-use crate::membership::identity::Identity;
 use crate::membership::names;
-use crate::membership::setup::{InitError, Initialised};
+use crate::membership::setup::InitError;
 use crate::node::Node;
-use crate::raft::snapshot::SnapshotFiles;
-use crate::raft::{LogId, SnapshotMeta, StoredMembership};
 use crate::rpc::handshake::Key;
-use crate::security::encryption::Encryption;
-use crate::security::storage_key::DataDirectory;
-use crate::storage::archive::Archive;
+use crate::storage::archive::lost::UNKNOWN_CHAIN;
 use crate::storage::archive::record::{STREAMS, StoredRecord};
-use crate::storage::archive::store::ArchiveStore;
-use crate::storage::files::Files;
+use crate::storage::archive::{Archive, ArchiveError, LostRecords};
 use crate::version::{is_newer_snapshot, newest};
 use encryption::{DecryptError, Encryptor};
-use pieces::{PieceSource, Pieces};
+use pieces::{PieceName, Pieces};
 use reader::PartReader;
 
 /// The header of a backup.
@@ -135,9 +126,12 @@ pub enum RestoreError {
     /// Reading or writing failed.
     #[error(transparent)]
     Io(#[from] io::Error),
-    /// A piece of an incremental backup cannot be read.
+    /// A piece of an incremental backup cannot be read now.
     #[error("the backup is incremental, and needs its pieces: {0}")]
     Piece(String),
+    /// A piece does not exist, or has been changed.
+    #[error("the backup is damaged: its piece {0} {1}")]
+    DamagedPiece(PieceName, String),
     /// The content is inconsistent.
     #[error("the backup is damaged: {0}")]
     Damaged(String),
@@ -146,17 +140,12 @@ pub enum RestoreError {
     Newer(String),
 }
 
-/// The result of a restore.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Restored {
-    /// The new cluster and its first node.
-    pub node: Initialised,
-    /// The backup's cluster, log position and record counts.
-    pub head: BackupHead,
-    /// The backup was of format 0, and was migrated.
-    pub is_migrated: bool,
-    /// The object stores, which are now read-only.
-    pub object_stores: Vec<String>,
+/// What a backup does about a file that it cannot read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MissingFiles {
+    Fail,
+    /// The backup goes on without it, and its restore lists it.
+    Skip,
 }
 
 /// The bytes of state, records or file content in one part.
@@ -167,13 +156,15 @@ impl Node {
     pub(crate) fn backup(
         self: &Arc<Self>,
         passphrase: &str,
+        missing: MissingFiles,
         to: impl Write,
     ) -> Result<BackupHead, BackupError> {
-        self.with_source(|source| source.write(passphrase, &Pieces::default(), to))
+        self.with_source(missing, |source| source.write(passphrase, &Pieces::default(), to))
     }
 
     fn with_source<T>(
         self: &Arc<Self>,
+        missing: MissingFiles,
         back_up: impl FnOnce(&Source<'_>) -> Result<T, BackupError>,
     ) -> Result<T, BackupError> {
         let pinned = self.archive.pin(&self.shared.view);
@@ -185,8 +176,17 @@ impl Node {
             archive: &self.archive,
             unarchived: Vec::new(),
             read_file: &|file| self.read_anywhere(file),
+            omitted: (missing == MissingFiles::Skip).then(RefCell::default),
+            damaged: None,
         };
-        back_up(&source)
+        let done = back_up(&source);
+        for file in source.omitted.iter().flat_map(RefCell::take) {
+            tracing::warn!(hash = %file.hash, "a backup lacks a file, because no reachable node has an intact copy");
+            if file.bundle.is_none() {
+                self.files.report_damage(file.hash, &"no reachable node has supplied it for a backup");
+            }
+        }
+        done
     }
 
     /// The local copy may be damaged, a witness stores no audio, and a file can move to an object store meanwhile.
@@ -205,6 +205,10 @@ struct Source<'a> {
     /// The newest records that the state counts, if `archive` lacks them.
     unarchived: Vec<(Stream, StoredRecord)>,
     read_file: &'a dyn Fn(FileRef) -> io::Result<Option<Vec<u8>>>,
+    /// The files that are left out. With `None`, a missing file is an error.
+    omitted: Option<RefCell<Vec<FileRef>>>,
+    /// The same for damaged records. A running node repairs those from its peers.
+    damaged: Option<RefCell<Vec<LostRecords>>>,
 }
 
 impl Source<'_> {
@@ -258,20 +262,27 @@ impl Source<'_> {
         files
     }
 
-    fn read(&self, file: FileRef) -> Result<Vec<u8>, BackupError> {
-        (self.read_file)(file)?.ok_or(BackupError::File(file.hash))
+    /// `None` if the file is left out.
+    fn read(&self, file: FileRef) -> Result<Option<Vec<u8>>, BackupError> {
+        let bytes = (self.read_file)(file)?;
+        if bytes.is_none() {
+            self.omitted.as_ref().ok_or(BackupError::File(file.hash))?.borrow_mut().push(file);
+        }
+        Ok(bytes)
     }
 
-    fn put_file(&self, to: &mut impl Write, file: FileRef) -> Result<(), BackupError> {
+    /// Returns false if the file is left out.
+    fn put_file(&self, to: &mut impl Write, file: FileRef) -> Result<bool, BackupError> {
         let part = |chunk: &[u8], is_last| match file.bundle {
             Some((key, _)) => BackupPart::BundledFile(key, file.hash, chunk.to_vec(), is_last),
             None => BackupPart::File(file.hash, chunk.to_vec(), is_last),
         };
-        let bytes = self.read(file)?;
+        let Some(bytes) = self.read(file)? else { return Ok(false) };
         let mut chunks = bytes.chunks(PART_BYTES);
         let last = chunks.next_back().unwrap_or_default();
         chunks.try_for_each(|chunk| put(to, &part(chunk, false)))?;
-        Ok(put(to, &part(last, true))?)
+        put(to, &part(last, true))?;
+        Ok(true)
     }
 
     fn put_stream(&self, to: &mut impl Write, stream: Stream, pieces: &Pieces) -> Result<(), BackupError> {
@@ -322,7 +333,44 @@ impl Source<'_> {
     }
 
     fn stored_from(&self, stream: Stream, seq: u64, bytes: usize) -> Result<Vec<StoredRecord>, BackupError> {
-        self.archive.shared.stored_from(stream, seq, bytes).map_err(|e| BackupError::Archive(e.to_string()))
+        if let Some(placeholders) = self.archive.in_place_of_gap(stream, seq, bytes as u64) {
+            return Ok(placeholders);
+        }
+        match (self.archive.shared.stored_from(stream, seq, bytes), &self.damaged) {
+            (Err(ArchiveError::Damaged { .. }), Some(damaged)) => {
+                self.around_damage(stream, seq, &mut damaged.borrow_mut())
+            }
+            (read, _) => read,
+        }
+        .map_err(|error| BackupError::Archive(error.to_string()))
+    }
+
+    /// The rest of a damaged segment, with a placeholder for each record that is not intact.
+    fn around_damage(
+        &self,
+        stream: Stream,
+        seq: u64,
+        lost: &mut Vec<LostRecords>,
+    ) -> Result<Vec<StoredRecord>, ArchiveError> {
+        let (reader, head) = (self.archive.shared.reader(stream)?, self.state.archive.head(stream));
+        let archived = head.count - self.unarchived.iter().filter(|(of, _)| *of == stream).count() as u64;
+        let file = reader.file_of(seq)?;
+        let end = file.end.min(self.archive.gap_after(stream, seq).map_or(archived, |gap| gap.from.count));
+        let (mut intact, mut records) = (reader.intact_records(&file)?, Vec::new());
+        for seq in seq..end {
+            let Some(stored) = intact.remove(&seq) else {
+                let one = LostRecords { stream, first: seq, end: seq + 1, position: self.state.position };
+                records.extend(one.placeholders(
+                    seq,
+                    1,
+                    if one.end == head.count { head.chain } else { UNKNOWN_CHAIN },
+                ));
+                one.add_to(lost);
+                continue;
+            };
+            records.push(StoredRecord(stored));
+        }
+        Ok(records)
     }
 }
 
@@ -362,130 +410,6 @@ fn put(to: &mut impl Write, part: &BackupPart) -> io::Result<()> {
     to.write_all(&bytes)
 }
 
-/// Restores a backup into `data` as the first node of a new cluster, offline. Active calls are ended, phones must
-/// register again, and API tokens stay valid.
-pub async fn restore(
-    to: &DataDirectory,
-    from: impl Read,
-    pieces: PieceSource<'_>,
-    passphrase: &str,
-) -> Result<Restored, RestoreError> {
-    let data = to.path.as_path();
-    let mut parts = PartReader::open(from, passphrase)?.with(pieces);
-    let BackupPart::Head(head) = parts.first()? else { return Err(damaged("it has no header")) };
-    let BackupPart::Keys(keys) = parts.next()? else { return Err(damaged("it has no keys")) };
-    let _lock = crate::membership::setup::claim(data)?;
-    match restore_into(to, &mut parts, keys, &head).await {
-        // The identity is written last, so that a partly restored directory holds no node.
-        Ok((identity, object_stores)) => {
-            let node = crate::membership::setup::finish(data, &identity)?;
-            Ok(Restored { node, head, is_migrated: parts.migration.is_some(), object_stores })
-        }
-        Err(error) => {
-            crate::membership::setup::undo(data);
-            Err(error)
-        }
-    }
-}
-
-async fn restore_into(
-    to: &DataDirectory,
-    parts: &mut PartReader<'_, impl Read>,
-    keys: Vec<Key>,
-    head: &BackupHead,
-) -> Result<(Identity, Vec<String>), RestoreError> {
-    if keys.is_empty() {
-        return Err(damaged("it has no keys"));
-    }
-    let data = to.path.as_path();
-    let identity = crate::membership::setup::create_first_node_secrets(data, keys)?;
-    let encryption = Encryption::open(data, &to.storage_key).map_err(io::Error::other)?;
-    encryption.start(true).map_err(io::Error::other)?;
-    let (disk, health) = (crate::storage::disk::system(), Arc::default());
-    let segment_bytes = Timing::default().segment_bytes;
-    let archive = ArchiveStore::open(&disk, &health, &data.join("archive"), segment_bytes);
-    let mut archive = archive.map_err(|e| damaged(&e))?;
-    let files = Files::open(&disk, data.join("files")).map_err(|e| damaged(&e))?;
-    let (mut encoded, mut file, mut node_names) = (Vec::new(), Vec::new(), names::Names::new());
-    let mut indexes = bundles::Indexes::new(&files);
-    let checksum = loop {
-        match parts.next()? {
-            BackupPart::State(chunk) => encoded.extend(chunk),
-            BackupPart::Records(stream, records) => {
-                let records = records.into_iter().map(StoredRecord).collect();
-                // The state precedes the records, and tells whether a later release wrote them.
-                archive.append_fetched(stream, records).map_err(|e| match decode_state(&encoded) {
-                    Err(newer @ RestoreError::Newer(_)) if parts.migration.is_none() => newer,
-                    _ => damaged(&e),
-                })?;
-                // Sync, so that at most one part is buffered in memory.
-                archive.sync_handle().sync().await.map_err(|e| damaged(&e))?;
-            }
-            BackupPart::File(hash, chunk, is_complete) => {
-                file.extend(chunk);
-                if is_complete && files.write(&std::mem::take(&mut file))? != hash {
-                    return Err(damaged("a file does not match its hash"));
-                }
-            }
-            BackupPart::BundleRow(key, nth, frame) => indexes.add(key, nth, &frame)?,
-            BackupPart::BundledFile(key, hash, chunk, is_complete) => {
-                file.extend(chunk);
-                if is_complete && files.bundles.write(key, &std::mem::take(&mut file))? != hash {
-                    return Err(damaged("a file does not match its hash"));
-                }
-            }
-            BackupPart::Names(listed) => node_names.extend(listed),
-            BackupPart::End(checksum) => break checksum,
-            BackupPart::Head(_) | BackupPart::Keys(_) | BackupPart::Piece(_) => {
-                return Err(damaged("a part is out of order"));
-            }
-        }
-    };
-    if !parts.is_at_end()? {
-        return Err(damaged("more follows its end"));
-    }
-    if sha256(&encoded) != checksum {
-        return Err(damaged("the state's checksum does not match"));
-    }
-    if let Some(migration) = &parts.migration {
-        encoded = migration.state(&encoded).map_err(|e| damaged(&e))?;
-    }
-    let mut state = decode_state(&encoded)?;
-    let is_complete = |stream: &Stream| state.archive.head(*stream) == archive.head(*stream);
-    if state.position != head.position || !STREAMS.iter().all(is_complete) {
-        return Err(damaged("the state and the archive are at different positions"));
-    }
-    indexes.finish(&state)?;
-    store_names(data, node_names, &state, &archive)?;
-    let object_stores = state.object_stores.detach_object_stores(&mut state.common);
-    // This holds for a backup of an older format too: the only node raises the version when it starts.
-    if newest() >= 5 {
-        state.archive.note_recovery(head.position);
-    }
-    let (position, backed_up) = (head.position + 1, state.clone());
-    let applied = state.apply_unchecked(position, &remove_all_nodes(&state, identity.node));
-    tandem_state::calls::hold_scheduled_calls(&mut state, &backed_up, ClusterTime(wall_ms()));
-    note_restored_cdrs(&mut state, &backed_up);
-    archive.append(&applied.archive).map_err(|e| damaged(&e))?;
-    archive.sync_handle().sync().await.map_err(|e| damaged(&e))?;
-    archive.sync_handle().close().await;
-    let snapshots = SnapshotFiles::open(&disk, &data.join("snapshots")).map_err(|e| damaged(&e))?;
-    snapshots
-        .with(&encryption)
-        .store(&single_node_meta(identity.node, position), &state)
-        .map_err(|e| damaged(&e))?;
-    Ok((identity, object_stores))
-}
-
-/// Marks the CDRs of the calls that the restore has ended, which webhook feeds leave out.
-fn note_restored_cdrs(state: &mut State, backed_up: &State) {
-    let count = |state: &State| state.archive.count(Stream::Cdrs);
-    // This holds for a backup of an older format too: the only node raises the version when it starts.
-    if count(state) > count(backed_up) && newest() >= 5 {
-        state.billing.note_restored_cdrs(count(backed_up), count(state) - count(backed_up));
-    }
-}
-
 fn decode_state(snapshot: &[u8]) -> Result<State, RestoreError> {
     State::decode_snapshot(snapshot, ApplyVersion(newest())).map_err(|error| {
         match is_newer_snapshot(&error) {
@@ -493,41 +417,6 @@ fn decode_state(snapshot: &[u8]) -> Result<State, RestoreError> {
             false => damaged(&error),
         }
     })
-}
-
-/// Keeps the names of the old cluster's nodes, so that the new node has them from its first request.
-fn store_names(
-    data: &Path,
-    mut known: names::Names,
-    state: &State,
-    archive: &ArchiveStore,
-) -> io::Result<()> {
-    known.extend(archive.fetched_names());
-    known.extend(state.nodes.records().values().map(|node| (node.id, node.name.clone())));
-    names::Cache::new(archive.head(Stream::Events).count, &known).store(data).map_err(io::Error::other)
-}
-
-/// A batch that removes every node of the old cluster, which ends their calls and deletes their bindings.
-fn remove_all_nodes(state: &State, me: NodeId) -> Batch {
-    let remove = |(seq, node): (u64, &NodeId)| Proposal {
-        // Incarnation 0 precedes this node's first start.
-        origin: Origin { node: me, incarnation: Incarnation(0), seq, low_water: 0 },
-        principal: Principal::Node(me),
-        idempotency: None,
-        command: Command::NodeRemoved { node: *node },
-    };
-    Batch {
-        stamp: state.clock.stamp_at(state.time),
-        proposals: (1..).zip(state.nodes.records().keys()).map(remove).collect(),
-    }
-}
-
-/// Snapshot metadata with this node as the only member.
-fn single_node_meta(node: NodeId, position: u64) -> SnapshotMeta {
-    let log_id = LogId::new(RaftLeaderId::new(1, node.0), position);
-    let members = Membership::new_with_defaults(vec![[node.0].into()], []);
-    let _: &Membership<u64, BasicNode> = &members;
-    SnapshotMeta { last_log_id: Some(log_id), last_membership: StoredMembership::new(Some(log_id), members) }
 }
 
 fn sha256(bytes: &[u8]) -> [u8; 32] {

@@ -27,6 +27,7 @@ use crate::raft::{Entry, LogId, Vote};
 use crate::rpc::handshake::random_number;
 use crate::rpc::net;
 use crate::security::storage_key::DataDirectory;
+use crate::storage::archive::LostRecords;
 use crate::storage::archive::gaps::Gaps;
 
 /// A summary of a stopped node's data directory.
@@ -46,6 +47,8 @@ pub struct SurvivorInfo {
     pub last_time: ClusterTime,
     /// At most this many older recordings, messages and invoices are not on its disk.
     pub unfetched: u64,
+    /// The records that it has yet to fetch.
+    pub missing_history: Vec<LostRecords>,
     /// Why the cluster has refused this node for good, if it has.
     pub refusal: Option<String>,
 }
@@ -57,6 +60,13 @@ pub struct OtherVoter {
     pub name: String,
     /// Its cluster address.
     pub address: String,
+}
+
+/// What [`force_quorum`] does if the survivor was still fetching the history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MissingHistory {
+    Refuse,
+    Accept,
 }
 
 /// The result of [`force_quorum`].
@@ -121,6 +131,7 @@ pub async fn examine(directory: impl Into<DataDirectory>) -> Result<SurvivorInfo
 pub async fn force_quorum(
     directory: impl Into<DataDirectory>,
     lost: &[String],
+    missing: MissingHistory,
 ) -> Result<ForcedQuorum, ForceQuorumError> {
     let directory: DataDirectory = directory.into();
     let data = directory.path.as_path();
@@ -130,7 +141,7 @@ pub async fn force_quorum(
     super::directory::check(data)?;
     Identity::load(data).map_err(StartError::from)?;
     let mut survivor = OfflineNode::open(&directory).await?;
-    let forced = match survivor.check(data, lost).await {
+    let forced = match survivor.check(data, lost, missing).await {
         Ok(()) => survivor.rewrite(data).await.map_err(ForceQuorumError::from),
         Err(refused) => Err(refused),
     };
@@ -184,12 +195,18 @@ impl OfflineNode {
             others: self.others(),
             last_log: self.last.index,
             last_time: self.state.time,
+            missing_history: missing_history(data).unwrap_or_default(),
             refusal: Starts::open(data).ok().and_then(|starts| starts.refusal()),
             unfetched: crate::storage::bundles::incomplete_rows(&data.join("files"), &self.state),
         }
     }
 
-    async fn check(&self, data: &Path, lost: &[String]) -> Result<(), ForceQuorumError> {
+    async fn check(
+        &self,
+        data: &Path,
+        lost: &[String],
+        missing: MissingHistory,
+    ) -> Result<(), ForceQuorumError> {
         if let Some(entry) = &self.failed {
             return Err(ForceQuorumError::FailedEntry(entry.clone()));
         }
@@ -197,10 +214,9 @@ impl OfflineNode {
         if !self.membership.voter_ids().any(|id| id == me.0) {
             return Err(ForceQuorumError::NotAVoter(self.name_of(me)));
         }
-        let gaps =
-            Gaps::load(&crate::storage::disk::system(), &data.join("archive")).map_err(StartError::from)?;
-        if gaps.missing_records() > 0 {
-            return Err(ForceQuorumError::MissingHistory(gaps.missing_records()));
+        let count: u64 = missing_history(data)?.into_iter().map(LostRecords::count).sum();
+        if count > 0 && missing == MissingHistory::Refuse {
+            return Err(ForceQuorumError::MissingHistory(count));
         }
         let others = self.others();
         if let Some(name) = lost.iter().find(|name| !others.iter().any(|other| other.name == **name)) {
@@ -231,6 +247,7 @@ impl OfflineNode {
         };
         let mut notes = Notes::load(data)?;
         identity.lost_nodes(self.progress(data)).for_each(|lost| notes.lost.add(&lost));
+        notes.add_lost_records(&missing_history(data)?);
         notes.store(data)?;
         identity.store(data)?;
         Starts::clear(data)?;
@@ -267,6 +284,10 @@ impl OfflineNode {
         };
         Batch { stamp: self.state.clock.stamp_at(self.state.time), proposals: vec![proposal] }
     }
+}
+
+fn missing_history(data: &Path) -> Result<Vec<LostRecords>, StartError> {
+    Ok(Gaps::load(&crate::storage::disk::system(), &data.join("archive"))?.as_lost())
 }
 
 /// Never 0, which means that no quorum was forced.

@@ -12,6 +12,7 @@ use tandem_encoding::Record;
 
 use crate::diagnostics::status::RecoveryStatus;
 use crate::membership::lost::LostNodes;
+use crate::storage::archive::LostRecords;
 use crate::storage::checked_file;
 use crate::storage::segment::SegmentError;
 
@@ -21,6 +22,9 @@ const FILE: &str = "recovery";
 pub(crate) struct Notes {
     #[n(1)]
     pub(crate) lost: LostNodes,
+    /// Sorted.
+    #[n(2)]
+    pub(crate) lost_records: Vec<LostRecords>,
 }
 
 impl Notes {
@@ -35,10 +39,17 @@ impl Notes {
 
     pub(crate) fn merge(&mut self, other: &Notes) {
         self.lost.merge(&other.lost);
+        self.add_lost_records(&other.lost_records);
+    }
+
+    pub(crate) fn add_lost_records(&mut self, lost: &[LostRecords]) {
+        self.lost_records.extend(lost);
+        self.lost_records.sort();
+        self.lost_records.dedup();
     }
 
     pub(crate) fn status(&self) -> RecoveryStatus {
-        RecoveryStatus { lost_nodes: self.lost.statuses() }
+        RecoveryStatus { lost_nodes: self.lost.statuses(), lost_records: self.lost_records.clone() }
     }
 }
 

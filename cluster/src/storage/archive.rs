@@ -20,6 +20,7 @@ mod history;
 pub(crate) mod index;
 mod index_slot;
 mod ledger_source;
+pub(crate) mod lost;
 mod moving;
 mod periods;
 mod quality;
@@ -50,6 +51,7 @@ pub use catalog::plain_number;
 pub use changes::{ChangeQuery, ConfigAction};
 pub use cleanup::expiry::EXPIRY_RECORDS_MAX;
 pub use history::{Candidates, HistoryQuery, HistoryReader};
+pub use lost::LostRecords;
 pub use moving::FileMove;
 pub use queue_log::QueueCallKey;
 pub(crate) use read::SegmentId;
@@ -190,13 +192,13 @@ impl Archive {
         self.shared.current_index()?.cdrs_of_call(call)?.into_iter().map(|seq| self.cdr(seq)).collect()
     }
 
-    /// CDRs in creation order, from sequence number `first`, which must not have expired.
-    pub fn cdrs_from(&self, first: u64, limit: usize) -> Result<Vec<Cdr>, ArchiveError> {
+    /// CDRs in creation order, from sequence number `first`, which must not have expired. A lost one is `None`.
+    pub fn cdrs_from(&self, first: u64, limit: usize) -> Result<Vec<Option<Cdr>>, ArchiveError> {
         let next = self.shared.current_index()?.next(Stream::Cdrs)?;
         if first < self.first_retained(Stream::Cdrs) {
             return Err(ArchiveError::Storage(format!("CDR {first} has expired")));
         }
-        (first..next).take(limit).map(|seq| self.cdr(seq)).collect()
+        (first..next).take(limit).map(|seq| self.cdr_unless_lost(seq)).collect()
     }
 
     /// At most `limit` events after `after`, or from the oldest if that is `None`. A `tenant` of `None` selects all.
@@ -249,14 +251,14 @@ impl Archive {
         Ok(Page { items, next_cursor: (from > oldest).then(|| from.to_string()) })
     }
 
-    /// Whether another history has this record where this archive has none, or another one. An expired one does not
-    /// count.
+    /// Whether another history has this record where this archive has none, or another one. An expired or lost one
+    /// does not count.
     pub fn lacks(&self, other: &ArchiveRecord) -> Result<bool, ArchiveError> {
         let own = self.shared.stored_from(other.stream, other.seq, 1)?.into_iter().next();
         let Some(own) = own else { return Ok(true) };
         // An erasure can have changed the rest of either record.
         let origin = |record: &ArchiveRecord| (record.position, record.retained_since());
-        Ok(own.as_floor().is_none() && origin(&own.decode()?) != origin(other))
+        Ok(own.as_floor().is_none() && !own.is_lost() && origin(&own.decode()?) != origin(other))
     }
 
     /// The ledger of an account, newest first.
@@ -284,8 +286,13 @@ impl Archive {
     }
 
     fn cdr(&self, seq: u64) -> Result<Cdr, ArchiveError> {
+        self.cdr_unless_lost(seq)?.ok_or_else(|| ArchiveError::Storage(format!("CDR {seq} is lost")))
+    }
+
+    fn cdr_unless_lost(&self, seq: u64) -> Result<Option<Cdr>, ArchiveError> {
         match self.record(Stream::Cdrs, seq)?.payload {
-            ArchivePayload::Cdr(cdr) => Ok(*cdr),
+            ArchivePayload::Cdr(cdr) => Ok(Some(*cdr)),
+            ArchivePayload::Lost => Ok(None),
             _ => Err(ArchiveError::Storage(format!("record {seq} is not a CDR"))),
         }
     }

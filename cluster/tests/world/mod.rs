@@ -138,10 +138,16 @@ impl World {
     pub(crate) async fn start_restored(&self) -> (TempDir, Cluster) {
         let (dir, mut backup) = (tempfile::tempdir().unwrap(), Vec::new());
         let data = dir.path().join("data");
-        self.node(0).backup("open sesame, please", &mut backup).unwrap();
-        tandem_cluster::restore(&(&data).into(), &backup[..], &|_| unreachable!(), "open sesame, please")
-            .await
-            .unwrap();
+        self.node(0).backup("open sesame, please", tandem_cluster::MissingFiles::Fail, &mut backup).unwrap();
+        tandem_cluster::restore(
+            &(&data).into(),
+            &backup[..],
+            &|_| unreachable!(),
+            "open sesame, please",
+            Default::default(),
+        )
+        .await
+        .unwrap();
         let restored = self.start_at(8, &data).await.unwrap();
         assert!(restored.announced(WAIT).await);
         (dir, restored)

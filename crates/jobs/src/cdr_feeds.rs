@@ -134,7 +134,7 @@ struct Run<'a> {
     database: Option<&'a Database>,
     left_out: (u64, u64),
     read_to: u64,
-    /// The imported CDRs that follow `read_to`. Their own cluster has delivered them.
+    /// The imported or lost CDRs that follow `read_to`.
     imported: u64,
 }
 
@@ -148,9 +148,8 @@ impl Cursor for Run<'_> {
         let ((from, limit), archive) =
             (next_batch(self.read_to, self.left_out), self.feeds.cluster.archive());
         let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, limit)).await;
-        let mut cdrs = read??;
-        self.imported = cdrs.iter().take_while(|cdr| cdr.is_imported()).count() as u64;
-        cdrs.truncate(cdrs.iter().take_while(|cdr| !cdr.is_imported()).count());
+        let (left_out, cdrs) = next_own(read??);
+        self.imported = left_out;
         self.read_to = from + cdrs.len() as u64;
         let view = self.feeds.cluster.view();
         let page = (from..).zip(cdrs.iter().map(|cdr| CdrView::for_operator(&view, cdr)));
@@ -187,6 +186,16 @@ impl Cursor for Run<'_> {
     fn suspects_item(error: &RemoteError, failures: u32) -> bool {
         error.is_rejected() && failures >= cursors::FAILURES_MIN
     }
+}
+
+/// The number of CDRs at the start that no feed gets, or else the CDRs before the first such one. An imported CDR was
+/// delivered by its own cluster, and `None` is a lost one.
+pub(crate) fn next_own(cdrs: Vec<Option<tandem_state::Cdr>>) -> (u64, Vec<tandem_state::Cdr>) {
+    let own: Vec<_> = cdrs.into_iter().map(|cdr| cdr.filter(|cdr| !cdr.is_imported())).collect();
+    (
+        own.iter().take_while(|cdr| cdr.is_none()).count() as u64,
+        own.into_iter().map_while(|cdr| cdr).collect(),
+    )
 }
 
 /// The first CDR of the batch at the position `from`, and its greatest size. No batch has one of the `count` CDRs from

@@ -100,15 +100,13 @@ fn write_all(archive: &Archive, view: &State, feed: &CdrFeed, folder: &Path, fir
     progress.next = progress.next.max(archive.first_retained(Stream::Cdrs));
     loop {
         let cdrs = archive.cdrs_from(progress.next, BATCH_MAX).map_err(io::Error::other)?;
-        // The cluster that they are from has written imported CDRs.
-        let imported = cdrs.iter().take_while(|cdr| cdr.is_imported()).count();
-        if imported > 0 {
-            progress.next += imported as u64;
+        let (left_out, own) = cdr_feeds::next_own(cdrs);
+        if left_out > 0 {
+            progress.next += left_out;
             write_progress(folder, &progress)?;
             continue;
         }
-        let own = cdrs.iter().take_while(|cdr| !cdr.is_imported());
-        let cdrs: Vec<CdrView> = own.map(|cdr| CdrView::for_operator(view, cdr)).collect();
+        let cdrs: Vec<CdrView> = own.iter().map(|cdr| CdrView::for_operator(view, cdr)).collect();
         let Some(first) = cdrs.first() else { return Ok(()) };
         // A CDR that ended just before midnight can follow CDRs of the next day. It goes into the current file.
         let file = file_of(first, feed.format).max(progress.file.clone());

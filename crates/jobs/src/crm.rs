@@ -261,9 +261,12 @@ impl Cursor for Log<'_> {
         let wanted = usize::try_from(self.until.saturating_sub(from)).unwrap_or(usize::MAX);
         let archive = cluster.archive();
         let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, wanted.min(BATCH_MAX))).await;
-        let cdrs = read??;
+        let read = read??;
+        let (lost, count) = (read.iter().take_while(|cdr| cdr.is_none()).count(), read.len());
+        self.read_to += lost as u64;
+        let cdrs: Vec<Cdr> = read.into_iter().skip(lost).map_while(|cdr| cdr).collect();
         let mut calls: Vec<&[Cdr]> = cdrs.chunk_by(|one, other| one.call == other.call).collect();
-        if cdrs.len() < wanted {
+        if count < wanted && lost + cdrs.len() == count {
             // The batch may end within a call.
             calls.pop();
         }

@@ -99,5 +99,9 @@ async fn read_cdrs(cluster: &Cluster, first: u64, count: u64) -> Result<Vec<Cdr>
     let (archive, count) = (cluster.archive(), usize::try_from(count).unwrap_or(usize::MAX));
     let read = tokio::task::spawn_blocking(move || archive.cdrs_from(first, count)).await;
     let cdrs = read??;
-    if cdrs.len() < count { Err("the archive does not have the CDRs yet".into()) } else { Ok(cdrs) }
+    if cdrs.len() < count {
+        Err("the archive does not have the CDRs yet".into())
+    } else {
+        Ok(cdrs.into_iter().flatten().collect())
+    }
 }

@@ -130,6 +130,9 @@ pub enum ArchivePayload {
     /// In [`Stream::Queues`].
     #[n(6, since = 6)]
     Queue(#[n(1)] Box<QueueRecord>),
+    /// In any stream. A recovery has put it in the place of a record that no disk and no backup had.
+    #[n(7, since = 7)]
+    Lost,
 }
 
 /// The head of a stream, kept in the replicated state.

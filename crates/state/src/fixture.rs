@@ -279,7 +279,8 @@ pub(crate) fn cdrs(applied: &Applied) -> Vec<Cdr> {
         | ArchivePayload::Audit(_)
         | ArchivePayload::Entry(_)
         | ArchivePayload::Chat(_)
-        | ArchivePayload::Queue(_) => None,
+        | ArchivePayload::Queue(_)
+        | ArchivePayload::Lost => None,
     };
     applied.archive.iter().filter_map(of).collect()
 }

@@ -63,6 +63,10 @@ fn run(seed: u64) {
 fn force(world: &mut World, survivor: usize, lost: &[usize]) {
     let names: Vec<String> = lost.iter().map(|at| format!("n{}", at + 1)).collect();
     let data = world.machines[survivor].data().to_owned();
-    world.run_on(survivor, async move { tandem_cluster::force_quorum(&data, &names).await }).unwrap();
+    world
+        .run_on(survivor, async move {
+            tandem_cluster::force_quorum(&data, &names, tandem_cluster::MissingHistory::Refuse).await
+        })
+        .unwrap();
     world.machines[survivor].kill();
 }

@@ -11,7 +11,7 @@ use tandem_encoding::Record;
 use tandem_state::State;
 use tandem_state::bundles::{Bundle, BundleKey};
 
-use super::pieces::Pieces;
+use super::pieces::{Piece, Pieces};
 use super::{BackupError, BackupPart, RestoreError, Source, damaged, put};
 use crate::bundles::{frames_in, row_in};
 use crate::storage::files::Files;
@@ -111,7 +111,7 @@ impl Source<'_> {
             let last = ending(contents.count, fingerprint(&contents.index.0));
             let mut own = Vec::from_iter(std::iter::successors(last, |run| ending(run.first, run.before)));
             if own.len() < runs.len() {
-                let found = fingerprints(&self.read(contents.index.into())?);
+                let found = fingerprints(&self.read(contents.index.into())?.unwrap_or_default());
                 own = runs
                     .iter()
                     .filter(|run| found.get(run.end as usize) == Some(&run.after))
@@ -123,11 +123,11 @@ impl Source<'_> {
         Ok(current)
     }
 
-    /// Passes on the parts of each row that `known` lacks.
+    /// Passes on the parts of each row that `known` lacks, and whether they have all of its files.
     pub(super) fn for_new_rows(
         &self,
         known: &Runs,
-        mut take: impl FnMut(Run, &[u8]) -> Result<(), BackupError>,
+        mut take: impl FnMut(Run, &[u8], bool) -> Result<(), BackupError>,
     ) -> Result<(), BackupError> {
         for (key, bundle) in self.state.bundles.all() {
             let Some(contents) = &bundle.contents else { continue };
@@ -135,31 +135,32 @@ impl Source<'_> {
             if gaps.is_empty() {
                 continue;
             }
-            let index = self.read(contents.index.into())?;
+            let Some(index) = self.read(contents.index.into())? else { continue };
             let found = fingerprints(&index);
             let rows = (0..).zip(frames_in(&index)).zip(found.iter().zip(found.iter().skip(1)));
             for ((nth, frame), (before, after)) in
                 rows.filter(|((nth, _), _)| gaps.iter().any(|gap| gap.contains(nth)))
             {
                 let run = Run { key: *key, first: nth, end: nth + 1, before: *before, after: *after };
-                take(run, &self.parts_of(run, bundle, frame)?)?;
+                let (parts, is_whole) = self.parts_of(run, bundle, frame)?;
+                take(run, &parts, is_whole)?;
             }
         }
         Ok(())
     }
 
-    fn parts_of(&self, run: Run, bundle: &Bundle, frame: &[u8]) -> Result<Vec<u8>, BackupError> {
-        let (mut parts, row) = (Vec::new(), row_in(frame)?);
+    fn parts_of(&self, run: Run, bundle: &Bundle, frame: &[u8]) -> Result<(Vec<u8>, bool), BackupError> {
+        let (mut parts, row, mut is_whole) = (Vec::new(), row_in(frame)?, true);
         put(&mut parts, &BackupPart::BundleRow(run.key, run.first, frame.to_vec()))?;
         for hash in row.files().filter(|_| bundle.store.is_none()) {
-            self.put_file(&mut parts, row.file_in(run.key, hash))?;
+            is_whole &= self.put_file(&mut parts, row.file_in(run.key, hash))?;
         }
-        Ok(parts)
+        Ok((parts, is_whole))
     }
 
     pub(super) fn put_bundles(&self, to: &mut impl Write, pieces: &Pieces) -> Result<(), BackupError> {
         pieces.of_bundles().try_for_each(|(piece, _)| put(to, &BackupPart::Piece(piece.clone())))?;
-        self.for_new_rows(&Runs::of(pieces), |_, parts| Ok(to.write_all(parts)?))
+        self.for_new_rows(&Runs::of(pieces), |_, parts, _| Ok(to.write_all(parts)?))
     }
 }
 
@@ -192,8 +193,8 @@ impl<'a> Indexes<'a> {
         fs::write(folder.join(format!("rows-{}", rows.start)), frames)
     }
 
-    /// Stores the index of each bundle.
-    pub(super) fn finish(mut self, state: &State) -> Result<(), RestoreError> {
+    /// Stores the index of each bundle, unless the backup has left it out, or a part of it was in a skipped piece.
+    pub(super) fn finish(mut self, state: &State, skipped: &[Piece]) -> Result<(), RestoreError> {
         self.end_run()?;
         for (key, bundle) in state.bundles.all() {
             let Some(contents) = &bundle.contents else { continue };
@@ -202,6 +203,9 @@ impl<'a> Indexes<'a> {
             while let Ok(frames) = fs::read(next_run(&index)) {
                 fs::remove_file(next_run(&index))?;
                 index.extend(frames);
+            }
+            if index.is_empty() || skipped.iter().any(|piece| piece.has_rows_of(*key)) {
+                continue;
             }
             if self.files.write(&index)? != contents.index {
                 return Err(damaged("the index of a bundle does not match its hash"));

@@ -15,11 +15,14 @@ use chacha20poly1305::aead::Aead;
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit, Nonce};
 use tandem_encoding::Record;
 use tandem_state::archive::{Stream, StreamHead};
+use tandem_state::bundles::BundleKey;
 use tandem_state::{ClusterTime, FileHash};
 
 use super::bundles::{Run, Runs};
 use super::encryption::{DecryptError, read_all};
-use super::{BackupError, BackupPart, PartReader, RestoreError, Source, damaged, decryption_error};
+use super::{
+    BackupError, BackupPart, MissingFiles, PartReader, RestoreError, Source, damaged, decryption_error,
+};
 use crate::rpc::handshake::{Key, random};
 use crate::storage::archive::record::STREAMS;
 use crate::storage::files::hash_of;
@@ -30,7 +33,7 @@ const MAGIC: &[u8; 8] = b"TANDEMB2";
 /// itself, and so is uploaded with each.
 const PIECE_BYTES: Range<usize> = 256 * 1024..16 * 1024 * 1024;
 
-/// Reads the piece with this name.
+/// Reads the piece with this name. The error has the kind `NotFound` if the piece does not exist.
 pub type PieceSource<'a> = &'a dyn Fn(&PieceName) -> io::Result<Vec<u8>>;
 /// Stores a new piece durably.
 pub type PieceSink<'a> = &'a mut dyn FnMut(&PieceName, Vec<u8>) -> io::Result<()>;
@@ -93,11 +96,11 @@ pub(super) struct Piece {
     #[n(5)]
     is_during_erasure: bool,
     #[n(6)]
-    content: Content,
+    pub(super) content: Content,
 }
 
 #[derive(Clone, Record)]
-enum Content {
+pub(super) enum Content {
     /// The first record, and the stream's head after the last.
     #[n(1)]
     Records(#[n(1)] Stream, #[n(2)] u64, #[n(3)] StreamHead),
@@ -108,13 +111,26 @@ enum Content {
 }
 
 impl Piece {
+    pub(super) fn name(&self) -> Result<PieceName, RestoreError> {
+        PieceName::parse(&self.name).ok_or_else(|| damaged("the name of a piece is invalid"))
+    }
+
+    pub(super) fn has_rows_of(&self, bundle: BundleKey) -> bool {
+        matches!(&self.content, Content::Bundles(runs) if runs.iter().any(|run| run.key == bundle))
+    }
+
     /// Its frames.
     pub(super) fn read(&self, source: PieceSource<'_>) -> Result<Vec<u8>, RestoreError> {
-        let name = PieceName::parse(&self.name).ok_or_else(|| damaged("the name of a piece is invalid"))?;
-        let encrypted = source(&name).map_err(|why| RestoreError::Piece(why.to_string()))?;
+        let name = self.name()?;
+        let encrypted = source(&name).map_err(|why| match why.kind() {
+            io::ErrorKind::NotFound => {
+                RestoreError::DamagedPiece(name.clone(), format!("is missing ({why})"))
+            }
+            _ => RestoreError::Piece(why.to_string()),
+        })?;
         // Each key encrypts one message, so the nonce can be constant.
         let frames = ChaCha20Poly1305::new(&self.key.into()).decrypt(&Nonce::default(), encrypted.as_slice());
-        frames.map_err(|_| damaged(&format!("its piece {name} was modified")))
+        frames.map_err(|_| RestoreError::DamagedPiece(name, "was modified".to_owned()))
     }
 }
 
@@ -188,7 +204,8 @@ impl Pieces {
 
 impl Cluster {
     /// Like [`Cluster::backup`], but leaves out what `known` pieces have, and cuts most of the rest into new ones.
-    /// Those are added to `known`, also if the backup fails. Returns the pieces that the backup needs.
+    /// Those are added to `known`, also if the backup fails. Returns the pieces that the backup needs. A file that no
+    /// node has is left out, so that it does not keep the newest changes from being saved.
     pub fn incremental_backup(
         &self,
         passphrase: &str,
@@ -196,7 +213,7 @@ impl Cluster {
         sink: PieceSink<'_>,
         to: impl Write,
     ) -> Result<Pieces, BackupError> {
-        self.node().with_source(|source| {
+        self.node().with_source(MissingFiles::Skip, |source| {
             let pieces = source.cut(known, sink, PIECE_BYTES)?;
             source.write(passphrase, &pieces, to).map(|_| pieces)
         })
@@ -312,8 +329,7 @@ impl Cutter<'_, '_> {
         let by_age: BTreeSet<_> = left.into_iter().map(|hash| (times.get(&hash).copied(), hash)).collect();
         let (mut files, mut frames) = (Vec::new(), Vec::new());
         for (_, hash) in by_age {
-            self.source.put_file(&mut frames, hash.into())?;
-            files.push(hash);
+            files.extend(self.source.put_file(&mut frames, hash.into())?.then_some(hash));
             if frames.len() >= self.bytes.end {
                 self.add(Content::Files(std::mem::take(&mut files)), &std::mem::take(&mut frames))?;
             }
@@ -332,7 +348,11 @@ impl Cutter<'_, '_> {
             }
         }
         let (mut runs, mut frames) = (Vec::<Run>::new(), Vec::new());
-        source.for_new_rows(&kept, |row, parts| {
+        source.for_new_rows(&kept, |row, parts, is_whole| {
+            // Such a row stays in the backup itself, so that the next one tries its files again.
+            if !is_whole {
+                return Ok(());
+            }
             frames.extend(parts);
             if !runs.last_mut().is_some_and(|last| last.extend(row)) {
                 runs.push(row);

@@ -4,8 +4,9 @@ use std::collections::VecDeque;
 use std::io::Read;
 
 use super::encryption::Decryptor;
-use super::pieces::{self, PieceSource};
+use super::pieces::{self, Content, Piece, PieceSource};
 use super::{BackupPart, RestoreError, damaged, decryption_error, format0, tenant};
+use crate::storage::archive::LostRecords;
 use crate::version::{is_newer, read_stored};
 
 /// Reads the parts of a backup.
@@ -16,6 +17,9 @@ pub(super) struct PartReader<'a, R> {
     source: Option<PieceSource<'a>>,
     /// The remaining parts of a piece.
     of_piece: VecDeque<BackupPart>,
+    /// The backup's log position, if damaged pieces are skipped.
+    skips_at: Option<u64>,
+    skipped: Vec<Piece>,
     /// Set if the backup is of format 0.
     pub(super) migration: Option<format0::Migration>,
 }
@@ -29,12 +33,23 @@ impl<'a, R: Read> PartReader<'a, R> {
             buffer: Vec::new(),
             source: None,
             of_piece: VecDeque::new(),
+            skips_at: None,
+            skipped: Vec::new(),
             migration: None,
         })
     }
 
     pub(super) fn with(self, source: PieceSource<'a>) -> PartReader<'a, R> {
         PartReader { source: Some(source), ..self }
+    }
+
+    /// From now on, a damaged piece gives placeholders for its records, and no files.
+    pub(super) fn skip_damaged(&mut self, position: u64) {
+        self.skips_at = Some(position);
+    }
+
+    pub(super) fn skipped(&self) -> &[Piece] {
+        &self.skipped
     }
 
     /// The first part, which determines the format.
@@ -56,12 +71,26 @@ impl<'a, R: Read> PartReader<'a, R> {
             }
             let frame = self.frame()?;
             match (self.decode(&frame)?, self.source) {
-                (BackupPart::Piece(piece), Some(source)) => {
-                    self.of_piece = self.parts_in(&piece.read(source)?)?
-                }
+                (BackupPart::Piece(piece), Some(source)) => match (piece.read(source), self.skips_at) {
+                    (Err(RestoreError::DamagedPiece(..)), Some(position)) => self.skip(piece, position),
+                    (frames, _) => self.of_piece = self.parts_in(&frames?)?,
+                },
                 (part, _) => return Ok(part),
             }
         }
+    }
+
+    fn skip(&mut self, piece: Piece, position: u64) {
+        if let Content::Records(stream, first, head) = piece.content {
+            let records = LostRecords { stream, first, end: head.count, position }.placeholders(
+                first,
+                u64::MAX,
+                head.chain,
+            );
+            self.of_piece
+                .push_back(BackupPart::Records(stream, records.into_iter().map(|one| one.0).collect()));
+        }
+        self.skipped.push(piece);
     }
 
     fn parts_in(&mut self, mut frames: &[u8]) -> Result<VecDeque<BackupPart>, RestoreError> {

@@ -1,10 +1,12 @@
 //! A backup from a stopped node, for when no node can run.
 
+use std::cell::RefCell;
 use std::io::Write;
 use std::sync::Arc;
 
 use tandem_state::archive::{Archived, Stream};
 
+use super::losses::{self, Loss};
 use super::{BackupError, BackupHead, Source};
 use crate::cluster::StartError;
 use crate::membership::names;
@@ -27,13 +29,14 @@ pub enum StoppedBackupError {
     Backup(#[from] BackupError),
 }
 
-/// Writes a backup of all that a stopped node has in its Raft log, up to an entry that panics.
+/// Writes a backup of all that a stopped node has in its Raft log, up to an entry that panics. Also returns what
+/// the node lacks, and so the backup too.
 pub async fn backup_stopped(
     directory: &DataDirectory,
     objects: Arc<dyn Objects>,
     passphrase: &str,
     to: impl Write,
-) -> Result<BackupHead, StoppedBackupError> {
+) -> Result<(BackupHead, Vec<Loss>), StoppedBackupError> {
     let data = directory.path.as_path();
     let mut node = OfflineNode::open(directory).await?;
     node.log.close().await;
@@ -45,6 +48,8 @@ pub async fn backup_stopped(
     let archive = open_archive(directory)?;
     archive.follow(&node.state);
     archive.reader().connect(node.identity.node, objects);
+    let mut lost = archive.reader().gaps_as_lost();
+    archive.reader().set_lost(&lost);
     let source = Source {
         cluster_id: node.identity.cluster,
         keys: secrets.current().keys,
@@ -55,10 +60,14 @@ pub async fn backup_stopped(
             .flat_map(|stream| unarchived(&archive, stream, &node.replayed))
             .collect(),
         read_file: &|file| files.find(file),
+        omitted: Some(RefCell::default()),
+        damaged: Some(RefCell::default()),
     };
     let written = source.write(passphrase, &Default::default(), to);
+    lost.extend(source.damaged.iter().flat_map(RefCell::take));
+    let losses = losses::describe(&node.state, &lost, source.omitted.iter().flat_map(RefCell::take), &[]);
     archive.sync_handle().close().await;
-    Ok(written?)
+    Ok((written?, losses))
 }
 
 /// The replayed records that the archive lacks. They are not added to it, because their entries may be uncommitted.

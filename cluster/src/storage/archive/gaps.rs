@@ -16,6 +16,7 @@ use tandem_encoding::{Record, encode};
 use tandem_state::archive::{Stream, StreamHead};
 use tandem_state::{ClusterTime, State};
 
+use super::lost::LostRecords;
 use super::record::{STREAMS, StoredRecord};
 use super::sled_index::Base;
 use super::store::ArchiveShared;
@@ -42,7 +43,7 @@ pub(crate) struct Gap {
     time: ClusterTime,
     /// The snapshot's log position.
     #[n(5)]
-    position: u64,
+    pub(super) position: u64,
 }
 
 /// The gaps of all streams, each stream's oldest first.
@@ -71,6 +72,10 @@ impl Gaps {
             .map_err(|error| SegmentError::io(&self.path, error))?;
         self.all.store(Arc::new(all));
         Ok(())
+    }
+
+    pub(crate) fn as_lost(&self) -> Vec<LostRecords> {
+        self.all.load().iter().copied().map(LostRecords::of_gap).collect()
     }
 
     pub(crate) fn missing_records(&self) -> u64 {
@@ -166,6 +171,10 @@ impl Archive {
     /// The gap in which the record `seq` is.
     pub(crate) fn gap_at(&self, stream: Stream, seq: u64) -> Option<Gap> {
         self.gap_after(stream, seq).filter(|gap| gap.from.count <= seq)
+    }
+
+    pub(crate) fn gaps_as_lost(&self) -> Vec<LostRecords> {
+        self.shared.gaps.as_lost()
     }
 
     pub(crate) fn next_gap(&self) -> Option<Gap> {

@@ -5,7 +5,7 @@ use std::ops::Range;
 use tandem_state::billing::LedgerSource;
 use tandem_state::{CallId, Cdr, ClusterTime, LedgerEntry, TenantId};
 
-use super::{Archive, CdrQuery};
+use super::{Archive, CdrQuery, Stream};
 
 /// The CDRs in one read.
 const PAGE: usize = 1_000;
@@ -14,6 +14,10 @@ impl LedgerSource for Archive {
     fn entries_before(&self, payer: TenantId, before: u64, limit: usize) -> Result<Vec<LedgerEntry>, String> {
         let page = self.ledger(payer, Some(&before.to_string()), limit);
         page.map(|page| page.items).map_err(|error| error.to_string())
+    }
+
+    fn has_lost_entries(&self) -> bool {
+        self.shared.has_lost(Stream::Ledger)
     }
 
     fn cdr_by_id(&self, id: &str) -> Result<Option<Cdr>, String> {

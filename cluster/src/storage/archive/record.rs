@@ -4,9 +4,10 @@
 //! hash and size, and zeros before its shorter encoding. A *floor* stands for all expired records in a backup or in a
 //! peer's response: their chain hash, the byte 2, and their number.
 
-use tandem_state::archive::{ArchiveRecord, Stream, StreamHead};
+use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream, StreamHead};
 
 use super::ArchiveError;
+use super::lost::UNKNOWN_CHAIN;
 use crate::version::read_stored;
 
 /// The streams, in the order of [`PerStream`] arrays.
@@ -105,7 +106,13 @@ impl StoredRecord {
             return (floor.count > head.count).then_some(floor);
         }
         let next = StreamHead { count: head.count + 1, chain: self.chain()? };
-        (self.is_blanked() || head.after(self.record()) == next).then_some(next)
+        let is_unchained = || head.chain == UNKNOWN_CHAIN || self.is_lost();
+        (self.is_blanked() || head.after(self.record()) == next || is_unchained()).then_some(next)
+    }
+
+    /// Whether this is the [placeholder](super::lost) of a lost record.
+    pub(crate) fn is_lost(&self) -> bool {
+        self.decode().is_ok_and(|record| record.payload == ArchivePayload::Lost)
     }
 
     pub(crate) fn decode(&self) -> Result<ArchiveRecord, ArchiveError> {

@@ -6,13 +6,14 @@ use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use tandem_state::archive::{Archived, Stream, StreamHead};
+use tandem_state::archive::{ArchivePayload, Archived, Stream, StreamHead};
 use tandem_state::privacy::Privacy;
 use tandem_state::{NodeId, State};
 use tokio::sync::oneshot;
 
 use super::gaps::{Gap, Gaps};
 use super::index::{Index, IndexKey};
+use super::lost::LostRecords;
 use super::periods::PeriodFiles;
 use super::queue::Queue;
 use super::rebuild::{Rebuild, RebuildStep};
@@ -33,6 +34,7 @@ pub(crate) struct ArchiveShared {
     index: RwLock<IndexState>,
     pub(super) periods: PeriodFiles,
     pub(super) gaps: Gaps,
+    pub(super) lost: ArcSwap<Vec<LostRecords>>,
     pub(super) stores: Arc<Stores>,
     /// The node whose folder in an object store has the moved segments.
     pub(super) node: OnceLock<NodeId>,
@@ -75,6 +77,7 @@ pub(super) struct Progress {
 pub(crate) struct ArchiveStore {
     heads: PerStream<StreamHead>,
     fetched_names: Names,
+    fetched_lost: Vec<LostRecords>,
     shared: Arc<ArchiveShared>,
 }
 
@@ -120,6 +123,7 @@ impl ArchiveStore {
             index: RwLock::new(index),
             periods,
             gaps,
+            lost: ArcSwap::default(),
             stores: object_stores,
             node: OnceLock::new(),
             readers,
@@ -137,7 +141,7 @@ impl ArchiveStore {
         let health = Arc::clone(health);
         let writer = Writer { stores, shared: Arc::clone(&shared), health, index_path, rebuild, moves: 0 };
         thread::start(writer).map_err(|e| ArchiveError::Storage(e.to_string()))?;
-        Ok(ArchiveStore { heads, fetched_names: Names::new(), shared })
+        Ok(ArchiveStore { heads, fetched_names: Names::new(), fetched_lost: Vec::new(), shared })
     }
 
     /// A handle for readers.
@@ -203,6 +207,10 @@ impl ArchiveStore {
             self.fetched_names.extend(record.as_ref().and_then(names::named_in));
             // A floor is not indexed.
             let key = record.as_ref().map_or(IndexKey::None, IndexKey::from);
+            if let Some(record) = record.filter(|record| record.payload == ArchivePayload::Lost) {
+                LostRecords { stream, first: record.seq, end: record.seq + 1, position: record.position }
+                    .add_to(&mut self.fetched_lost);
+            }
             pending.push(PendingRecord { stream, key, stored });
         }
         self.enqueue(pending)
@@ -221,6 +229,11 @@ impl ArchiveStore {
     /// The nodes that the fetched events name.
     pub(crate) fn fetched_names(&self) -> Names {
         self.fetched_names.clone()
+    }
+
+    /// The placeholders among the fetched records.
+    pub(crate) fn fetched_lost(&self) -> &[LostRecords] {
+        &self.fetched_lost
     }
 
     fn head_mut(&mut self, stream: Stream) -> &mut StreamHead {

@@ -82,10 +82,13 @@ impl ArchiveShared {
     ) -> Result<(Cursor, Proof), String> {
         let edits = privacy.edits(stream);
         let from_floor = (Cursor::at(edits.floor.head.count), Proof::at(stream, edits.floor));
-        let known = known
-            .filter(|(_, proof)| proof.digest == edits.digest && proof.head.count >= edits.floor.head.count);
+        // The state's digest can include blanked records that are lost.
+        let is_unknown = self.has_lost(stream) && privacy.open_erasures().next().is_none();
+        let has_digest = |proof: &Proof| proof.digest == edits.digest || is_unknown;
+        let known =
+            known.filter(|(_, proof)| has_digest(proof) && proof.head.count >= edits.floor.head.count);
         let (cursor, proof) = self.read_on(known.unwrap_or(from_floor)).map_err(|error| error.to_string())?;
-        if proof.digest == edits.digest {
+        if has_digest(&proof) {
             return Ok((cursor, proof));
         }
         Err(match privacy.open_erasures().next() {

@@ -47,9 +47,14 @@ impl CoveredEntries {
             return self.free_legacy_calls(source);
         }
         let limit = usize::try_from((self.next - lowest + 1).min(PAGE)).unwrap_or(1);
-        let page = source.entries_before(self.payer, self.next.saturating_add(1), limit)?;
-        if page.first().is_none_or(|entry| entry.number != self.next) {
+        let mut page = source.entries_before(self.payer, self.next.saturating_add(1), limit)?;
+        if page.first().is_none_or(|entry| entry.number != self.next) && !source.has_lost_entries() {
             return Err(format!("ledger entry {} is not archived yet", self.next));
+        }
+        // Behind a hole, a page reaches into the previous invoice.
+        page.retain(|entry| entry.number >= lowest);
+        if page.is_empty() {
+            self.next = 0;
         }
         let mut charges = Vec::new();
         for entry in page {

@@ -25,7 +25,8 @@ impl MemoryLedger {
                 ArchivePayload::Event(_)
                 | ArchivePayload::Audit(_)
                 | ArchivePayload::Chat(_)
-                | ArchivePayload::Queue(_) => {}
+                | ArchivePayload::Queue(_)
+                | ArchivePayload::Lost => {}
             }
         }
     }

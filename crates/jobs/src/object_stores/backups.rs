@@ -108,8 +108,6 @@ impl Backups {
         let older = shelf.backups().await;
         let older =
             older.inspect_err(|error| self.egress.report(counterpart(&store.name), Some(&error.text)))?;
-        let missing = |file| format!("no reachable node has the file {file}");
-        self.cluster().fetch_missing_files().await.map_err(missing)?;
         let mut known = shelf.reusable_pieces(older.last(), store).await?;
         known.append(self.unfinished().get(&store.name).cloned().unwrap_or_default());
         known.retain_stored(&shelf.intact_pieces().await?);

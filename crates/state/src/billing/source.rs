@@ -11,6 +11,11 @@ pub trait LedgerSource {
     /// Up to `limit` of an account's entries whose number is below `before`, newest first.
     fn entries_before(&self, payer: TenantId, before: u64, limit: usize) -> Result<Vec<LedgerEntry>, String>;
 
+    /// Whether a recovery has lost entries, so that an account's numbers can have holes.
+    fn has_lost_entries(&self) -> bool {
+        false
+    }
+
     /// `None` if the CDR has expired.
     fn cdr_by_id(&self, id: &str) -> Result<Option<Cdr>, String>;
 

@@ -84,7 +84,8 @@ mod tests {
             | ArchivePayload::Event(_)
             | ArchivePayload::Entry(_)
             | ArchivePayload::Chat(_)
-            | ArchivePayload::Queue(_) => false,
+            | ArchivePayload::Queue(_)
+            | ArchivePayload::Lost => false,
         });
         assert!(audited, "{applied:?}");
     }

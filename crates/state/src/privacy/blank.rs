@@ -47,7 +47,7 @@ impl Person {
             ArchivePayload::Audit(audit) => blanker.audit(audit),
             ArchivePayload::Chat(chat) => blanker.chat(chat),
             ArchivePayload::Queue(record) => return self.blank_queue_record(record),
-            ArchivePayload::Cdr(_) | ArchivePayload::Entry(_) => {}
+            ArchivePayload::Cdr(_) | ArchivePayload::Entry(_) | ArchivePayload::Lost => {}
         }
         blanker.has_changed
     }

@@ -64,6 +64,8 @@ impl ArchiveRecord {
             ArchivePayload::Event(event) => Some(event.at),
             ArchivePayload::Audit(audit) => Some(audit.at),
             ArchivePayload::Queue(record) => Some(record.at),
+            // It must not hold back the records behind it.
+            ArchivePayload::Lost => Some(ClusterTime(0)),
             ArchivePayload::Entry(_) | ArchivePayload::Chat(_) => None,
         }
     }

@@ -298,7 +298,9 @@ fn add_records(state: &State, import: &mut Import, records: &[Vec<u8>]) -> Resul
                 bookings.for_each(|(payer, cost)| add_cost(members, *payer, *cost));
                 added.push(Publication::Chat(chat));
             }
-            ArchivePayload::Event(_) | ArchivePayload::Audit(_) => return Err(foreign()),
+            ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Lost => {
+                return Err(foreign());
+            }
         }
     }
     Ok(added)

@@ -217,7 +217,7 @@ impl Selection {
                 }
                 ChatRecord::Update(update) => self.threads.contains(&update.id.thread),
             },
-            ArchivePayload::Event(_) | ArchivePayload::Audit(_) => false,
+            ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Lost => false,
         };
         if !is_own {
             return None;

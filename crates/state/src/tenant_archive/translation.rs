@@ -73,7 +73,7 @@ impl Translation {
             },
             ArchivePayload::Queue(_) => {}
             ArchivePayload::Entry(_) => return self.decode(bytes),
-            ArchivePayload::Event(_) | ArchivePayload::Audit(_) => {
+            ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Lost => {
                 return Err(DecodeError::Malformed("a record is of a stream that stays in its cluster"));
             }
         }

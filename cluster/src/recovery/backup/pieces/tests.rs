@@ -8,6 +8,7 @@ use tandem_state::config::Recording;
 use super::*;
 use crate::bundles::frame_of;
 use crate::storage::archive::cleanup::tests::{CDRS, DANA, OTHER, Replica, cdr};
+use crate::storage::archive::record::StoredRecord;
 
 const PASSPHRASE: &str = "open sesame";
 
@@ -63,8 +64,16 @@ impl Bucket {
         let all = || (0..9).map(content).chain((0..9).map(index)).chain([index_of(&[1, 2, 3, 4, 5])]);
         let read_file = |file: FileRef| Ok(all().find(|bytes| hash_of(bytes) == file.hash));
         let (archive, state, (keys, unarchived)) = (&node.archive(), &node.state, Default::default());
-        let source =
-            Source { cluster_id: ClusterId(7), keys, state, archive, unarchived, read_file: &read_file };
+        let source = Source {
+            cluster_id: ClusterId(7),
+            keys,
+            state,
+            archive,
+            unarchived,
+            read_file: &read_file,
+            omitted: None,
+            damaged: None,
+        };
         let (before, mut backup, mut whole) = (self.objects.borrow().len(), Vec::new(), Vec::new());
         let mut sink = |name: &PieceName, bytes| {
             self.objects.borrow_mut().insert(name.clone(), bytes);
@@ -161,6 +170,36 @@ fn a_missing_or_changed_piece_is_named_and_is_made_again() {
     bucket.known.retain_stored(&sizes);
     assert_eq!(bucket.counts(&node), [1, 1]);
     assert_eq!(PieceName::parse(&format!("../1-{}", first.hash)), None);
+}
+
+#[test]
+fn a_skipped_piece_costs_only_its_own_records_and_the_chain_goes_on() {
+    let (node, mut bucket) = (node(), Bucket::default());
+    let (backup, _) = bucket.back_up(&node);
+    for (piece, numbers) in bucket.known.of_stream(Stream::Cdrs) {
+        let source = |name: &PieceName| match *name == piece.name().unwrap() {
+            true => Err(io::ErrorKind::NotFound.into()),
+            false => Ok(bucket.objects.borrow()[name].clone()),
+        };
+        assert!(matches!(read(&backup, &source), Err(RestoreError::DamagedPiece(..))));
+        let mut parts = PartReader::open(&backup[..], PASSPHRASE).unwrap().with(&source);
+        parts.skip_damaged(node.state.position);
+        let mut head = StreamHead::default();
+        loop {
+            match parts.next().unwrap() {
+                BackupPart::Records(Stream::Cdrs, records) => {
+                    records.into_iter().map(StoredRecord).for_each(|stored| {
+                        assert_eq!(stored.is_lost(), numbers.contains(&head.count));
+                        head = stored.follow(head).unwrap();
+                    })
+                }
+                BackupPart::End(_) => break,
+                _ => {}
+            }
+        }
+        assert_eq!((head, parts.skipped().len()), (node.state.archive.head(Stream::Cdrs), 1));
+    }
+    assert_ne!(bucket.known.of_stream(Stream::Cdrs).count(), 0);
 }
 
 #[test]

@@ -15,7 +15,8 @@ use tandem_state::{FileHash, State, TenantId};
 use super::{ArchiveTotals, Content, Part, Sink, TenantArchiveError, damaged, decode, write_file};
 use crate::Cluster;
 use crate::bundles::row_in;
-use crate::recovery::backup::{BackupPart, PartReader, PieceSource, decode_state};
+use crate::recovery::backup::pieces::PieceSource;
+use crate::recovery::backup::{BackupPart, PartReader, decode_state};
 use crate::storage::archive::record::StoredRecord;
 use crate::storage::files::hash_of;
 

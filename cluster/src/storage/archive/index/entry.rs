@@ -68,7 +68,7 @@ impl From<&ArchiveRecord> for IndexKey {
             ArchivePayload::Audit(audit) => audit.change.as_ref().map_or(IndexKey::None, |one| {
                 IndexKey::Change(one.owner, super::keys::resource(one.kind, &one.key))
             }),
-            ArchivePayload::Queue(_) => IndexKey::None,
+            ArchivePayload::Queue(_) | ArchivePayload::Lost => IndexKey::None,
             ArchivePayload::Entry(entry) => IndexKey::Entry { tenant: entry.tenant, number: entry.number },
             ArchivePayload::Chat(chat) => match &**chat {
                 ChatRecord::Message(message) => IndexKey::ChatMessage {

@@ -251,7 +251,7 @@ fn item(view: &State, person: &Person, payload: &ArchivePayload) -> Option<Value
             ChatRecord::Update(_) => None,
         },
         ArchivePayload::Queue(record) => Some(queue_item(view, record)),
-        ArchivePayload::Entry(_) => None,
+        ArchivePayload::Entry(_) | ArchivePayload::Lost => None,
     }
 }
 

@@ -8,6 +8,7 @@ use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
+use tandem_cluster::MissingFiles;
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use utoipa::ToSchema;
@@ -30,6 +31,9 @@ pub(crate) struct BackupBody {
     /// Passphrase. Encrypts the backup, and must have at least 12 characters. The backup cannot be restored without it.
     /// Example: `"correct-horse-battery-staple"`.
     passphrase: String,
+    /// Skip damaged files. Go on without a file that no reachable node has intact. The restore lists such files.
+    #[serde(default)]
+    skip_damaged: bool,
 }
 
 /// Minimum passphrase length, against brute-force attacks.
@@ -62,14 +66,17 @@ pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Resu
         let name = tandem_state::alerts::files::name(&api.cluster.view(), file).unwrap_or_default();
         Problem::unavailable(format!(
             "file {file} ({name}) is damaged or missing, and no reachable node has an intact copy; start the nodes \
-             that are down, or else see `tandem runbook disk-rot`"
+             that are down, go on without it with --skip-damaged, or else see `tandem runbook disk-rot`"
         ))
     };
-    api.cluster.fetch_missing_files().await.map_err(missing)?;
+    let files = if change.body.skip_damaged { MissingFiles::Skip } else { MissingFiles::Fail };
+    if files == MissingFiles::Fail {
+        api.cluster.fetch_missing_files().await.map_err(missing)?;
+    }
     write_audit_record(&api, &change.session, change.key, "take a backup".to_owned()).await?;
     let cluster = api.cluster.clone();
     Ok(stream_file(permit, move |to| {
-        let head = cluster.backup(&passphrase, to).map_err(|error| error.to_string())?;
+        let head = cluster.backup(&passphrase, files, to).map_err(|error| error.to_string())?;
         tracing::info!(position = head.position, "backup completed");
         Ok(())
     }))

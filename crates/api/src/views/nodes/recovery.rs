@@ -1,6 +1,7 @@
 //! What is left of forced quorums and restores.
 
 use serde::{Deserialize, Serialize};
+use tandem_cluster::archive::LostRecords;
 use tandem_cluster::{LostNodeStatus, RecoveryStatus};
 use utoipa::ToSchema;
 
@@ -9,6 +10,8 @@ use utoipa::ToSchema;
 pub struct RecoveryView {
     /// Lost nodes. The members that `force-quorum` has left behind.
     pub lost_nodes: Vec<LostNodeView>,
+    /// Lost history. The records that a forced quorum or a restore has given up.
+    pub lost_records: Vec<LostRecordsView>,
 }
 
 /// A member that was declared lost.
@@ -22,6 +25,15 @@ pub struct LostNodeView {
     pub needs_salvage: bool,
 }
 
+/// A run of records that no disk and no backup had.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LostRecordsView {
+    /// Description. The records, in words. Example: `"1200 CDRs (numbers 0 to 1199)"`.
+    pub description: String,
+    /// Log position. The balances include everything up to this position of the Raft log. Example: `48211`.
+    pub position: u64,
+}
+
 impl From<RecoveryStatus> for RecoveryView {
     fn from(status: RecoveryStatus) -> RecoveryView {
         let lost = |LostNodeStatus { id, name, needs_salvage }| LostNodeView {
@@ -29,6 +41,11 @@ impl From<RecoveryStatus> for RecoveryView {
             name,
             needs_salvage,
         };
-        RecoveryView { lost_nodes: status.lost_nodes.into_iter().map(lost).collect() }
+        let records =
+            |lost: LostRecords| LostRecordsView { description: lost.to_string(), position: lost.position };
+        RecoveryView {
+            lost_nodes: status.lost_nodes.into_iter().map(lost).collect(),
+            lost_records: status.lost_records.into_iter().map(records).collect(),
+        }
     }
 }
