@@ -421,6 +421,11 @@ impl Cluster {
         &self.node().shared.emergency_outbox
     }
 
+    /// The number of forced quorums, plus one.
+    pub fn generation(&self) -> u64 {
+        self.node().identity.generation
+    }
+
     /// This node's name.
     pub fn node_name(&self) -> &str {
         &self.node().record.name

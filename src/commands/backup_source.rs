@@ -74,7 +74,7 @@ fn backups_in(folder: &Path) -> Vec<String> {
     let entries = std::fs::read_dir(folder.join(".")).into_iter().flatten().flatten();
     let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
     let mut names: Vec<String> = names.filter(|name| name.ends_with(BACKUP_SUFFIX)).collect();
-    names.sort();
+    tandem_state::object_store::backup_names::sort_backups(&mut names);
     names
 }
 

@@ -3,6 +3,7 @@
 use tandem_integrations::HttpClient;
 use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, BlockingBucket, Bucket};
 use tandem_state::config::{ObjectStore, Secret};
+use tandem_state::object_store::backup_names::cluster_of;
 
 use crate::failure::refused;
 use crate::output::progress;
@@ -32,7 +33,11 @@ pub(super) async fn open(
         .backups()
         .await
         .map_err(|error| refused(format!("cannot list the backups: {}", error.text), HINT))?;
+    let is_chosen = name.is_some();
     let name = select(&store, &names, name)?;
+    if let Some(other) = names.iter().rfind(|other| !is_chosen && cluster_of(other) != cluster_of(&name)) {
+        progress(&format!("the bucket also has backups of another cluster, of which the last is {other}"));
+    }
     progress(&format!("restoring {name}"));
     // A connection belongs to the runtime that has opened it.
     Ok((BlockingBucket::new(open()?, download_runtime()?), name, names))

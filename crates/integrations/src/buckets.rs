@@ -18,6 +18,8 @@ use ring::digest::{Context, SHA256};
 use tandem_state::FileHash;
 use tandem_state::bounds::FILE_MAX;
 use tandem_state::config::ObjectStore;
+pub use tandem_state::object_store::backup_names::BACKUP_SUFFIX;
+use tandem_state::object_store::backup_names::sort_backups;
 use tandem_state::object_store::{ObjectId, StoredObject, UploadChecksum};
 use tandem_transport::http;
 
@@ -27,9 +29,8 @@ pub use history::HistoryObjects;
 pub use reader::MovedFileReader;
 pub use upload::Upload;
 
-/// The folder of the backups, and the end of their names.
+/// The folder of the backups.
 pub const BACKUPS: &str = "backups";
-pub const BACKUP_SUFFIX: &str = ".tandem";
 /// The folder of the pieces that incremental backups share.
 pub const PIECES: &str = "backup-pieces";
 
@@ -173,7 +174,7 @@ impl Bucket {
                 name.filter(|_| object.location.parent().as_ref() == Some(&folder)).map(str::to_owned),
             );
         }
-        names.sort();
+        sort_backups(&mut names);
         Ok(names)
     }
 

@@ -1,6 +1,8 @@
 //! Object stores: S3 buckets that take recordings, voicemail and faxes off the nodes' disks, and receive backups.
 
 mod action;
+pub mod backup_names;
+mod legacy;
 mod store;
 #[cfg(test)]
 mod tests;
@@ -48,7 +50,20 @@ impl Subject for ObjectStores {
 
     fn erase(&mut self, _: &Common, _: &Person) {}
 
-    fn shift_times(&mut self, _: &Common, _: i64) {}
+    fn shift_times(&mut self, common: &Common, _: i64) {
+        if legacy::orders_backups_by_time(common) {
+            return;
+        }
+        for name in self.contents.clone().keys() {
+            self.change_contents(common, name, |contents| {
+                for time in
+                    [&mut contents.scheduled_since, &mut contents.backup_requested].into_iter().flatten()
+                {
+                    *time = common.time.min(*time);
+                }
+            });
+        }
+    }
 }
 
 /// The files that have, or may have, an object in a bucket.
@@ -220,17 +235,27 @@ impl ObjectStores {
         Some(now.since_ms(contents.backups.first().map_or(since, |last| last.time)))
     }
 
-    pub fn is_backup_due(&self, store: &ObjectStore, now: ClusterTime) -> bool {
+    /// Whether cluster time was set back after the store's last backup, whose age is then unknown.
+    pub fn is_last_backup_ahead(&self, name: &str, now: ClusterTime) -> bool {
+        self.store_contents(name)
+            .and_then(|contents| contents.backups.first())
+            .is_some_and(|last| last.time > now)
+    }
+
+    pub fn is_backup_due(&self, store: &ObjectStore, common: &Common) -> bool {
+        let now = common.time;
+        // In the order of their times, no new backup would become the last one.
+        let is_ahead = self.is_last_backup_ahead(&store.name, now) && !legacy::orders_backups_by_time(common);
         let Some((interval, contents)) = store.backup_interval.zip(self.store_contents(&store.name)) else {
             return false;
         };
         let is_old = contents.backups.first().is_none_or(|last| now.since_ms(last.time) >= interval.0);
-        !store.read_only && (is_old || contents.backup_requested.is_some())
+        !store.read_only && (is_old || is_ahead || contents.backup_requested.is_some())
     }
 
     pub fn is_backup_overdue(&self, store: &ObjectStore, now: ClusterTime) -> bool {
         let ages = self.backup_age_ms(&store.name, now).zip(store.backup_max_age_ms());
-        ages.is_some_and(|(age, max)| age > max)
+        ages.is_some_and(|(age, max)| age > max || self.is_last_backup_ahead(&store.name, now))
     }
 
     /// Makes every store read-only in a restored state. The cluster of the backup may still be using the buckets.

@@ -14,6 +14,7 @@ use tandem_integrations::buckets::{BucketError, Hasher, Upload};
 use tandem_integrations::{Egress, RemoteError};
 use tandem_state::CounterpartError;
 use tandem_state::config::ObjectStore;
+use tandem_state::object_store::backup_names::backup_name;
 use tandem_state::object_store::{ObjectStoreAction, StoredBackup};
 use tandem_state::{ClusterTime, FileHash, TenantId};
 use tokio::sync::mpsc;
@@ -27,6 +28,8 @@ use shelf::{Shelf, backup_key, piece_key};
 /// A store's name, and the time of an operator's request. A new request skips the back-off.
 type Key = (String, Option<ClusterTime>);
 
+/// A piece that is dated further ahead is from before cluster time was set back.
+const PRUNING_MAX_MS: u64 = 86_400_000;
 const NOT_LEADER: &str = "this node is no longer the leader";
 
 pub(crate) struct Backups {
@@ -47,7 +50,7 @@ impl Job for Backups {
         let view = self.cluster().view();
         let due = view
             .all_of::<ObjectStore>(TenantId::PROVIDER)
-            .filter(|store| view.object_stores.is_backup_due(store, view.time));
+            .filter(|store| view.object_stores.is_backup_due(store, &view));
         due.filter_map(|store| {
             Some((store.name.clone(), view.object_stores.store_contents(&store.name)?.backup_requested))
         })
@@ -111,8 +114,9 @@ impl Backups {
         let mut known = shelf.reusable_pieces(older.last(), store).await?;
         known.append(self.unfinished().get(&store.name).cloned().unwrap_or_default());
         known.retain_stored(&shelf.intact_pieces().await?);
-        let time = self.cluster().view().time;
-        let name = shelf.backup_name(time);
+        let (cluster, view) = (self.cluster(), self.cluster().view());
+        let (time, name) = (view.time, backup_name(&view, cluster.cluster_id(), cluster.generation()));
+        drop(view);
         let bytes = self.upload(&shelf, store, &name, known).await?;
         self.unfinished().remove(&store.name);
         tracing::info!(store = store.name, name, bytes, "backup completed");
@@ -222,7 +226,7 @@ impl Backups {
         for name in older {
             shelf.bucket.delete(&backup_key(&name)).await?;
         }
-        shelf.delete_spare_pieces(time).await
+        shelf.delete_spare_pieces(time..=view.time.plus_ms(PRUNING_MAX_MS)).await
     }
 }
 

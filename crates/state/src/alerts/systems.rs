@@ -74,6 +74,9 @@ fn overdue_backup(state: &State, store: &ObjectStore) -> Option<Alert> {
         .filter(|_| state.object_stores.is_backup_overdue(store, state.time))?;
     let last = contents.backups.first().map(|last| last.time);
     let fault = match last {
+        Some(last) if last > state.time => {
+            format!("The last backup in object store {name} is dated in the future.")
+        }
         Some(_) => format!("The last backup in object store {name} is too old."),
         None => format!("Object store {name} has no backup yet."),
     };
@@ -83,7 +86,7 @@ fn overdue_backup(state: &State, store: &ObjectStore) -> Option<Alert> {
         error => format!(" The last attempt failed: {error}"),
     };
     let since = last.or(contents.scheduled_since)?.plus_ms(store.backup_max_age_ms()?);
-    Some(Alert::warning(AlertKind::BackupTooOld, name, fault + &cause).since(since))
+    Some(Alert::warning(AlertKind::BackupTooOld, name, fault + &cause).since(since.min(state.time)))
 }
 
 fn stalled_erasure(state: &State) -> Option<Alert> {

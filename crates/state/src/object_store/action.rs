@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
+use super::backup_names::position_of;
 use super::{FilePolicy, MovedFile, StoredBackup};
 use crate::CounterpartError;
 use crate::apply::ApplyStep;
@@ -173,7 +174,9 @@ impl ObjectStores {
         self.change_contents(common, name, |contents| {
             contents.backups.retain(|other| other.name != backup.name);
             contents.backups.push(backup.clone());
-            contents.backups.sort_by_key(|backup| std::cmp::Reverse(backup.time));
+            let position =
+                |name: &str| position_of(name).filter(|_| !super::legacy::orders_backups_by_time(common));
+            contents.backups.sort_by_key(|backup| std::cmp::Reverse((position(&backup.name), backup.time)));
             contents.backups.truncate(keep);
             contents.backup_requested = contents.backup_requested.filter(|at| *at > backup.time);
             contents.backup_error.clear();

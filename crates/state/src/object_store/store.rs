@@ -304,7 +304,7 @@ impl Resource for ObjectStore {
             value: |state, _, name| {
                 state
                     .object_store(name)
-                    .is_some_and(|store| state.object_stores.is_backup_due(store, state.time))
+                    .is_some_and(|store| state.object_stores.is_backup_due(store, state))
                     .into()
             },
         },

@@ -143,7 +143,12 @@ fn a_backup_is_due_after_the_interval_and_overdue_after_twice_that() {
     let start = state.time;
     let after = |state: &State, minutes: u64| {
         let now = start.plus_ms(minutes * 60_000);
-        (state.object_stores.is_backup_due(&hourly, now), state.object_stores.is_backup_overdue(&hourly, now))
+        let mut later = state.clone();
+        later.common.time = now;
+        (
+            state.object_stores.is_backup_due(&hourly, &later),
+            state.object_stores.is_backup_overdue(&hourly, now),
+        )
     };
     assert_eq!([after(&state, 0), after(&state, 121)], [(true, false), (true, true)]);
     for hour in 0..3 {
@@ -154,6 +159,25 @@ fn a_backup_is_due_after_the_interval_and_overdue_after_twice_that() {
         state.object_stores.store_contents("s3").unwrap().backups.iter().map(|backup| backup.name.as_str());
     assert_eq!(kept.collect::<Vec<_>>(), ["2", "1"]);
     assert_eq!([179, 180, 241].map(|at| after(&state, at)), [(false, false), (true, false), (true, true)]);
+}
+
+#[test]
+fn backups_go_on_after_cluster_time_is_set_back() {
+    let (mut state, _) = uploading();
+    let hourly = ObjectStore { backup_interval: Some(Span::seconds(3_600)), backup_keep: 1, ..store() };
+    assert_eq!(put(&mut state, hourly.clone()), "");
+    state.common.apply_version = 7;
+    let (stores, right) = (|state: &State| state.object_stores.clone(), state.time);
+    for (time, is_due_afterwards) in [(right.plus_ms(365 * 86_400_000), true), (right, false)] {
+        let mut then = state.clone();
+        then.common.time = time;
+        let backup =
+            StoredBackup { name: backup_names::backup_name(&then, crate::ClusterId(7), 1), time, bytes: 1 };
+        act(&mut state, ObjectStoreAction::BackedUp(hourly.location(), backup.clone()));
+        assert_eq!(stores(&state).store_contents("s3").unwrap().backups, [backup]);
+        assert_eq!(stores(&state).is_backup_due(&hourly, &state), is_due_afterwards);
+        assert_eq!(stores(&state).is_backup_overdue(&hourly, state.time), is_due_afterwards);
+    }
 }
 
 #[test]

@@ -65,7 +65,7 @@ impl Job for BackupChecks {
         let mut faults = self.faults(&store, *day).await.map_err(|error| error.text)?;
         let kept = self.kept(&store);
         faults.retain(|backup, _| kept.iter().any(|one| one.name == *backup));
-        let fault = faults.last_key_value().map(|(backup, why)| {
+        let fault = kept.iter().find_map(|one| faults.get_key_value(&one.name)).map(|(backup, why)| {
             tracing::error!(store = name, backup, why, "a kept backup is damaged");
             let count = faults.len();
             format!(

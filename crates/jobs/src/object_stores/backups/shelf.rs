@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
+use std::ops::RangeInclusive;
 
 use tandem_cluster::{PieceName, Pieces, RestoreError};
 use tandem_integrations::Egress;
@@ -45,10 +46,6 @@ impl Shelf {
 
     fn suffix(&self) -> String {
         format!("-{}{BACKUP_SUFFIX}", self.cluster)
-    }
-
-    pub(super) fn backup_name(&self, time: ClusterTime) -> String {
-        time.rfc3339().replace(':', "-") + &self.suffix()
     }
 
     /// The names of the backups, oldest first.
@@ -127,8 +124,12 @@ impl Shelf {
             .unwrap_or_default())
     }
 
-    /// A later piece may be of a backup that another leader is making. Nothing is deleted while a list is unreadable.
-    pub(super) async fn delete_spare_pieces(&self, before: ClusterTime) -> Result<(), BucketError> {
+    /// A piece from the time `running` may be of a backup that another leader is making. Nothing is deleted while a list
+    /// is unreadable.
+    pub(super) async fn delete_spare_pieces(
+        &self,
+        running: RangeInclusive<ClusterTime>,
+    ) -> Result<(), BucketError> {
         let (stored, mut needed) = (self.stored().await?, BTreeSet::new());
         if stored.is_empty() {
             return Ok(());
@@ -136,7 +137,9 @@ impl Shelf {
         for name in self.backups().await? {
             needed.extend(self.list_of(&name).await?.map_err(|why| format!("{name}: {why}"))?);
         }
-        for spare in stored.iter().filter(|one| one.piece.time < before && !needed.contains(&one.piece)) {
+        for spare in
+            stored.iter().filter(|one| !running.contains(&one.piece.time) && !needed.contains(&one.piece))
+        {
             self.bucket
                 .delete(&(piece_key(&spare.piece) + if spare.is_marker { DAMAGED } else { "" }))
                 .await?;
