@@ -97,7 +97,12 @@ impl Subject for Sms {
         }
     }
 
-    fn shift_times(&mut self, _: &Common, _: i64) {}
+    fn shift_times(&mut self, common: &Common, by_ms: i64) {
+        if !legacy::keeps_waits_in_place(common) {
+            self.fragments.shift_times(by_ms);
+            self.early_receipts.shift_times(by_ms);
+        }
+    }
 }
 
 /// A message's gateway, tenant, time of creation and ID.

@@ -6,6 +6,7 @@
 
 mod action;
 mod group;
+mod legacy;
 mod members;
 mod message;
 mod phones;
@@ -68,7 +69,11 @@ impl Subject for Chat {
         self.close_conversations(person.tenant, |key| person.is_side_of(key));
     }
 
-    fn shift_times(&mut self, _: &Common, _: i64) {}
+    fn shift_times(&mut self, common: &Common, by_ms: i64) {
+        if !legacy::keeps_windows_in_place(common) {
+            self.senders.shift_times(by_ms);
+        }
+    }
 }
 
 /// The latest minute in which an extension sent messages.

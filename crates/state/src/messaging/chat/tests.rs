@@ -189,6 +189,18 @@ fn the_size_the_rate_and_the_queue_for_phones_are_limited() {
 }
 
 #[test]
+fn a_sender_is_not_blocked_for_the_time_that_is_set_back() {
+    let mut office = Office::new();
+    (office.state.common.apply_version, office.state.common.time) =
+        (7, office.state.time.plus_ms(86_400_000));
+    (0..MESSAGES_PER_MINUTE_MAX).for_each(|_| drop(office.send("101", pair()).unwrap()));
+    let (common, subjects) = office.state.subjects_mut();
+    subjects.for_each(|subject| subject.shift_times(common, -3_600_000));
+    office.state.common.time = office.state.time.shifted(-3_600_000 + 60_000);
+    office.send("101", pair()).unwrap();
+}
+
+#[test]
 fn an_id_names_one_conversation() {
     for key in [pair(), sales(), ConversationKey::sms("+441", "BANK:UK")] {
         assert_eq!(ConversationKey::parse(&key.to_string()), Some(key));
