@@ -19,7 +19,7 @@ use crate::version;
 
 const FILE: &str = "version-held";
 /// The version of the previous release. A new cluster that is held begins with it.
-const PREVIOUS_RELEASE: u16 = 5;
+const PREVIOUS_RELEASE: u16 = 6;
 const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// This node's hold.
