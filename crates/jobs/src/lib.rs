@@ -101,6 +101,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, bundles::Bundling::new(egress)),
         Service::of(cluster, object_stores::Backups::new(egress)),
         Service::of(cluster, object_stores::BackupChecks::new(egress)),
+        Service::of(cluster, object_stores::FileChecks::new(egress)),
         Service::of(cluster, invoices::Invoicing(cluster.clone())),
         Service::of(cluster, invoice_backfill::Backfilling::new(cluster)),
         Service::of(cluster, periods::Periods(cluster.clone())),

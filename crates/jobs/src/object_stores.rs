@@ -4,6 +4,7 @@
 //! where the last one stopped.
 
 mod backups;
+mod file_checks;
 mod gauges;
 mod history;
 mod plan;
@@ -25,6 +26,7 @@ use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};
 pub(crate) use backups::{BackupChecks, Backups};
+pub(crate) use file_checks::FileChecks;
 pub(crate) use history::History;
 use plan::Plan;
 use transfer::Pass;

@@ -208,6 +208,20 @@ fn an_outage_delays_only_the_move_and_the_next_leader_finishes_it_and_brings_fil
     second.assert_download(&demo, others[1]);
 }
 
+#[test]
+fn a_moved_file_that_has_left_its_bucket_is_alerted_until_it_is_deleted() {
+    let demo = Demo::start();
+    let (s3, _) = (SeaweedFs::start(demo.host()), add_mailbox(&demo));
+    let message = Message::leave(&demo, 500.0);
+    call(&demo, 1, "PUT", STORE, &s3.store(json!({})));
+    message.await_move(&demo);
+    s3.request("DELETE", &format!("/live/files/{}", s3.names("files")[0]), "")
+        .expect("the object is deleted");
+    assert_eq!(await_raised(&demo, 2, AlertKind::DataDamaged)["subject"], "s3");
+    trash::purge(&demo, &message.path);
+    await_cleared(&demo, 2, AlertKind::DataDamaged);
+}
+
 /// Stores prompts that each fill a piece of a backup.
 fn store_large_files(demo: &Demo, node: u8) {
     for (name, hertz) in [("a", 400.0), ("b", 800.0)] {
