@@ -199,8 +199,8 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Backup { file, config: None, skip_damaged, remote } => {
             with_client(&remote, |client| backup::backup(client, file, skip_damaged))
         }
-        Command::Restore { file, bucket, skip_damaged, config } => {
-            let options = tandem_cluster::RestoreOptions { skips_damaged: skip_damaged };
+        Command::Restore { file, bucket, skip_damaged, drill, config } => {
+            let options = tandem_cluster::RestoreOptions { skips_damaged: skip_damaged, is_drill: drill };
             wait(restore::restore(&file, bucket, &config, options))
         }
         Command::Salvage { data: None, accept_lost_writes, remote, .. } => with_client(&remote, |client| {
@@ -265,6 +265,9 @@ fn run_cluster(command: ClusterCommand) -> anyhow::Result<()> {
         ClusterCommand::Survival { on, off, release, remote } => with_client(&remote, |client| {
             cluster::survival::survival(client, (on || off).then_some(on), release, remote.format())
         }),
+        ClusterCommand::Drill { end, remote } => {
+            with_client(&remote, |client| cluster::drill::drill(client, end, remote.format()))
+        }
         ClusterCommand::RotateCa { remote } => {
             with_client(&remote, |client| cluster::rotate_ca(client, remote.format()))
         }

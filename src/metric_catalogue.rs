@@ -636,6 +636,7 @@ const STORAGE: &[Metric] = &[
         "tandem_bundles",
         "Bundles of older recordings, voicemail, faxes and invoices. Each has up to 500, and one row in the state.",
     ),
+    gauge("tandem_restored_copy_held", "1 while this restored cluster holds back, in a drill or beside its original."),
     gauge("tandem_damaged_files", "Files and archive segments that this node has found damaged, and not repaired yet."),
     counter(
         "tandem_damage_found_total",

@@ -40,9 +40,10 @@ use anyhow::Context;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use tandem_actors::{ServiceAddresses, Services};
 use tandem_api::{Api, Limits};
-use tandem_cluster::{Cluster, NodeConfig, StartError, Timing, bind_with_retry};
+use tandem_cluster::{Cluster, NodeConfig, Reach, StartError, Timing, bind_with_retry};
 use tandem_integrations::Egress;
 use tandem_state::Role;
+use tandem_transport::outside;
 use tokio::net::TcpListener;
 
 use crate::config::{Config, Mover};
@@ -114,6 +115,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     if let Some(warning) = config.role_warning(cluster.role()) {
         tracing::warn!("{warning}");
     }
+    close_outside_during_drill(&cluster);
     let egress = Egress::new(cluster.clone());
     tandem_integrations::buckets::MovedFileReader::install(&egress);
     let service = service(config);
@@ -163,6 +165,15 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     drop(pid_file);
     tracing::info!("stopped");
     ended
+}
+
+fn close_outside_during_drill(cluster: &Cluster) {
+    outside::set_closed(cluster.reach() == Reach::Nothing);
+    let cluster = cluster.clone();
+    tokio::spawn(async move {
+        cluster.until_reach(Reach::Urgent).await;
+        outside::set_closed(false);
+    });
 }
 
 /// The background services that a witness runs too. The switch starts its own.

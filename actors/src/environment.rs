@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use tandem_cluster::Reach;
 use tandem_state::config::{Proxy, Subscription};
 use tandem_state::{CallId, ClusterTime, FileHash, Flow, NodeEpoch, PhoneStatus, State};
 use tandem_switching::context::{DecisionContext, Load, NodeContext};
@@ -95,6 +96,10 @@ impl DecisionContext for Environment {
 
     fn is_draining(&self) -> bool {
         self.node.is_draining()
+    }
+
+    fn may_reach_carriers(&self, is_emergency: bool) -> bool {
+        self.node.cluster.reach() >= if is_emergency { Reach::Urgent } else { Reach::Everything }
     }
 
     fn has_quorum(&self) -> bool {

@@ -68,6 +68,8 @@ pub(crate) struct FollowerState {
     texts: Rows<InstantMessage>,
     phones: PhoneSettings,
     inherited: Inherited,
+    /// The cluster is a restored copy, which has left its service addresses alone.
+    is_held: bool,
 }
 
 impl Actor for Follower {
@@ -81,13 +83,14 @@ impl Actor for Follower {
         handles: Arc<Followers>,
     ) -> Result<FollowerState, ActorProcessingErr> {
         let feed = handles.client.node.cluster.feed();
+        let is_held = !service_addresses::may_hold(&handles.client.node);
         handles.sync_service_addresses().await;
         reconcile(&handles);
         myself.cast(Next)?;
         let view = handles.client.node.cluster.view();
         let (messages, texts) = (Mailboxes::of(&view), view.config().texts.clone());
         let phones = PhoneSettings::of(&view);
-        Ok(FollowerState { handles, feed, messages, texts, phones, inherited: Inherited::default() })
+        Ok(FollowerState { handles, feed, messages, texts, phones, inherited: Inherited::default(), is_held })
     }
 
     async fn handle(
@@ -100,6 +103,10 @@ impl Actor for Follower {
             tokio::select! {
                 item = state.feed.next() => break item,
                 batch = state.inherited.next_batch() => start_bindings(&state.handles, batch),
+                () = state.handles.client.node.cluster.until_reach(tandem_cluster::Reach::Everything), if state.is_held => {
+                    state.is_held = false;
+                    state.handles.sync_service_addresses().await;
+                }
             }
         };
         #[cfg(feature = "faults")]

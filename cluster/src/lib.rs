@@ -75,6 +75,7 @@ pub use recovery::force_quorum::{
     ForceQuorumError, ForcedQuorum, MissingHistory, OtherVoter, SurvivorInfo, examine, force_quorum,
 };
 pub use recovery::offline::{RefuseEntryError, refuse_entry};
+pub use recovery::original::{Hold, Original, Reach};
 pub use recovery::relocate::{MoveError, move_data};
 pub use recovery::salvage::{
     SalvageReceipt, Salvaged, keep_out, salvage, salvaged_from_text, salvaged_to_text,

@@ -5,5 +5,6 @@ pub(crate) mod directory;
 pub(crate) mod force_quorum;
 pub(crate) mod notes;
 pub(crate) mod offline;
+pub(crate) mod original;
 pub(crate) mod relocate;
 pub(crate) mod salvage;

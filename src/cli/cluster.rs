@@ -267,6 +267,15 @@ pub(crate) enum ClusterCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Show whether this cluster is a restored copy that holds back, or let it take its original's place
+    #[command(after_help = "Example:\n  tandem cluster drill --end")]
+    Drill {
+        /// Register the trunks, and start mail, webhooks, feeds and payments. Stop the original first
+        #[arg(long)]
+        end: bool,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Replace the cluster's CA and all node certificates, while calls go on; refused while a member is unreachable
     #[command(after_help = "Example:\n  tandem cluster rotate-ca")]
     RotateCa {

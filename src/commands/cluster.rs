@@ -2,6 +2,7 @@
 //! `rotate-ca` and `hash`.
 
 pub(super) mod dns;
+pub(super) mod drill;
 pub(super) mod survival;
 pub(super) mod time;
 pub(super) mod version;
@@ -247,8 +248,12 @@ fn format_status(status: &StatusView) -> String {
     let survives = &status.survives;
     let sites: Vec<String> =
         survives.site.iter().map(|(site, survives)| format!("site {site}: {}", yes_no(*survives))).collect();
+    let restore = status.recovery.as_ref().and_then(|recovery| recovery.restore.as_ref());
+    let held = restore.filter(|restore| restore.state != "in_service");
+    let held =
+        held.map_or_else(String::new, |restore| format!("restored  {}\n", bold(&drill::describe(restore))));
     let head = format!(
-        "cluster   {} (generation {}{})\nseen by   {}\nquorum    {}\nleader    {}\nsurvives  any one node: {}; {}\n{}\n",
+        "cluster   {} (generation {}{})\n{held}seen by   {}\nquorum    {}\nleader    {}\nsurvives  any one node: {}; {}\n{}\n",
         status.cluster_id,
         status.generation,
         status.fork.as_ref().map_or_else(String::new, |fork| format!(", fork {fork}")),

@@ -28,7 +28,7 @@ pub(super) async fn restore(
     let pieces = |name: &PieceName| source.piece(name);
     let restored =
         tandem_cluster::restore(&config.data_directory(), from, &pieces, &passphrase, options).await;
-    let Restored { node, head, is_migrated, object_stores, losses } =
+    let Restored { node, head, is_migrated, object_stores, losses, original } =
         restored.map_err(|error| with_hint(&error, &source))?;
     print(&format!("{}\n", node.cluster_id))?;
     if is_migrated {
@@ -45,6 +45,14 @@ pub(super) async fn restore(
         progress(&escape_controls(&format!("missing: {loss}; {older}")));
     }
     progress(&summary(&head, &config));
+    if options.is_drill {
+        progress("this copy is a drill, and does nothing outside");
+    } else if original.is_alive().await {
+        progress(
+            "the old cluster is running. If it still is when this node starts, the copy holds back all but emergency \
+             calls and alerts, until `tandem cluster drill --end`",
+        );
+    }
     Ok(())
 }
 
@@ -79,7 +87,7 @@ fn summary(head: &BackupHead, config: &Config) -> String {
     let records = records.collect::<Vec<_>>().join(", ");
     format!(
         "restored cluster {} at Raft log position {} as a new cluster, with {records}.\n\
-         Tokens remain valid; phones must register again. Do not run the old cluster on the same addresses.\n\
+         Tokens remain valid; phones must register again.\n\
          next: tandem node run --config {}; then `tandem cluster invite` for two more nodes",
         head.cluster_id,
         head.position,

@@ -33,12 +33,14 @@ pub(super) async fn run(
     let mut found = found.map_err(|error| refused(error.to_string(), advice(&error)))?;
     let status: StatusView = client.get("/v1/cluster", &[]).await?;
     let ours = found.cluster_id.to_string();
-    if status.cluster_id != ours {
+    let restore = status.recovery.as_ref().and_then(|recovery| recovery.restore.as_ref());
+    let is_original = restore.is_some_and(|restore| restore.original_cluster_id == ours);
+    if status.cluster_id != ours && !is_original {
         let what = format!("the directory belongs to cluster {ours}, the API to {}", status.cluster_id);
         return Err(refused(what, "point --api at the lost node's cluster"));
     }
     // A restart of the node would make writes that this salvage lacks.
-    if let Err(error) = tandem_cluster::keep_out(&directory.path, status.generation) {
+    if !is_original && let Err(error) = tandem_cluster::keep_out(&directory.path, status.generation) {
         progress(&format!("cannot mark the directory, so never start its node again: {error}"));
     }
     // The balances have what the cluster's lost records have booked, although no search finds those.

@@ -4,6 +4,7 @@ mod avalanche;
 mod backup;
 mod damage;
 mod disks;
+mod drill;
 mod kill;
 mod linearizability;
 mod move_data;

@@ -57,7 +57,8 @@ impl Export {
     fn follow_configuration(&mut self) {
         let view = self.calls.node.cluster.view();
         let collectors = &view.config().hep_collectors;
-        if self.links.iter().map(|link| &**link.collector()).eq(collectors.values()) {
+        let is_held = self.calls.node.cluster.reach() < tandem_cluster::Reach::Everything;
+        if is_held || self.links.iter().map(|link| &**link.collector()).eq(collectors.values()) {
             return;
         }
         self.node =

@@ -42,7 +42,11 @@ const ANNOUNCE_INTERVAL: Duration = Duration::from_millis(200);
 /// Listens on exactly the service addresses that the Raft log assigns to this node.
 pub(crate) async fn sync(node: &LocalNode, transport: &SipTransport, service: &ServiceAddresses) {
     let view = node.cluster.view();
-    let held = view.nodes.service_addresses().iter().filter(|(_, record)| record.holder == node.id);
+    let held = view
+        .nodes
+        .service_addresses()
+        .iter()
+        .filter(|(_, record)| record.holder == node.id && may_hold(node));
     let held: Vec<IpAddr> = held.map(|(address, _)| *address).collect();
     if *service.wanted.borrow() == held {
         return;
@@ -59,6 +63,11 @@ pub(crate) async fn sync(node: &LocalNode, transport: &SipTransport, service: &S
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     service.ready.send_replace(held);
+}
+
+/// A restored copy may have the configuration of its original's machine.
+pub(crate) fn may_hold(node: &LocalNode) -> bool {
+    node.cluster.reach() == tandem_cluster::Reach::Everything
 }
 
 /// Whether a socket can bind to the address.
@@ -78,8 +87,9 @@ pub(crate) async fn serve(node: Arc<LocalNode>, service: ServiceAddresses) {
     let mut announced = None;
     loop {
         let epoch = node.cluster.lease().epoch().filter(|_| node.lease.holds());
-        if let Some(node_epoch) = epoch.filter(|epoch| announced != Some(*epoch)) {
-            let addresses = service.own.clone();
+        let epoch = epoch.map(|epoch| (epoch, may_hold(&node)));
+        if let Some((node_epoch, may_hold)) = epoch.filter(|epoch| announced != Some(*epoch)) {
+            let addresses = if may_hold { service.own.clone() } else { Vec::new() };
             match node.propose(Command::ServeSip { node_epoch, addresses }).await {
                 Some(Ok(_)) => announced = epoch,
                 // `NotInForce` lasts until the last node of an older release is upgraded.

@@ -58,6 +58,7 @@ impl TrunkPings {
 }
 
 pub(crate) async fn serve(pings: Arc<TrunkPings>) {
+    pings.client.node.cluster.until_reach(tandem_cluster::Reach::Everything).await;
     let mut last_ping: HashMap<String, Instant> = HashMap::new();
     loop {
         tokio::time::sleep(SCAN_INTERVAL).await;

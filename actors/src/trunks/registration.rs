@@ -51,6 +51,7 @@ impl TrunkRegistrations {
 
 pub(crate) async fn serve(registrations: Arc<TrunkRegistrations>) {
     let (client, mut held, mut kept_alive) = (&registrations.client, Held::default(), Instant::now());
+    client.node.cluster.until_reach(tandem_cluster::Reach::Everything).await;
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         let view = client.node.cluster.view();

@@ -5,6 +5,7 @@
 
 mod damaged_file;
 mod forced_quorum;
+mod restored_copy;
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

@@ -17,6 +17,7 @@ use crate::machine::{Machine, NOT_STARTED};
 pub(crate) const TICK: Duration = Duration::from_millis(1);
 /// The number of clients per node.
 const CLIENTS: usize = 2;
+const LEASE: Duration = Duration::from_millis(2_500);
 /// How long to wait for a condition.
 const WAIT: Duration = Duration::from_secs(60);
 
@@ -25,7 +26,7 @@ pub(crate) struct World {
     pub(crate) machines: Vec<Machine>,
     pub(crate) random: Random,
     pub(crate) clients: Option<Clients>,
-    _directory: TempDir,
+    directory: TempDir,
 }
 
 impl World {
@@ -36,12 +37,12 @@ impl World {
         let directory = directory.expect("cannot create a temporary directory");
         let network = Network::new(seed);
         let machines = (0..count).map(|at| Machine::new(&network, at, directory.path(), lease)).collect();
-        World { network, machines, random: Random::new(seed), clients: None, _directory: directory }
+        World { network, machines, random: Random::new(seed), clients: None, directory }
     }
 
     /// Forms a cluster of `count` voters: initialises the first node and joins the others.
     pub(crate) fn formed(seed: u64, count: u8) -> Result<World, String> {
-        World::formed_with(seed, count, Duration::from_millis(2_500))
+        World::formed_with(seed, count, LEASE)
     }
 
     /// Like [`World::formed`], with this lease duration.
@@ -66,6 +67,13 @@ impl World {
         world.wait_until("all nodes are voters", World::all_vote)?;
         world.wait_until("all nodes hold leases", |world| world.all_hold_leases())?;
         Ok(world)
+    }
+
+    /// Adds a machine without a node, and returns its index.
+    pub(crate) fn add_machine(&mut self) -> usize {
+        let at = self.machines.len();
+        self.machines.push(Machine::new(&self.network, at as u8, self.directory.path(), LEASE));
+        at
     }
 
     pub(crate) fn node(&self, at: usize) -> Option<Cluster> {

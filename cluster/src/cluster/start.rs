@@ -244,6 +244,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "node-names", names::maintain_cache);
     tasks::restarted(&node, "peer-names", names::learn_from_peers);
     tasks::restarted(&node, "lost-nodes", lost::probe_lost_nodes);
+    tasks::restarted(&node, "original-cluster", crate::recovery::original::watch);
     tasks::restarted(&node, "ledger-reconciliation", reconciliation::reconcile_continuously);
     tracing::info!(node = %node.id(), incarnation = incarnation.0, %address, "node started");
     Ok(Running {

@@ -132,6 +132,7 @@ impl Node {
             Finding::bad("membership", Level::Failure, format!("the cluster refuses this node: {why}"), todo)
         }));
         found.extend(forks(self.identity.generation, self.identity.fork, &self.other_forks()));
+        found.extend(status.recovery.original.as_ref().and_then(drill));
         found.extend(lost_records(&status.recovery.lost_records));
         found.push(certificate(self.secrets.current().certificate.until_s, wall_s()));
         found.push(self.encryption_finding());
@@ -241,6 +242,15 @@ pub(crate) fn forks(generation: u64, own: Fork, others: &[(String, Fork)]) -> Op
         format!("{here}; {} runs as a separate cluster", named.join(", ")),
         "two survivors were forced apart: shut one down permanently; see deploy/runbooks/quorum-lost.md",
     ))
+}
+
+fn drill(original: &crate::Original) -> Option<Finding> {
+    let what = format!(
+        "this copy of cluster {} does nothing outside: no trunk, mail, webhook, feed or payment",
+        original.cluster
+    );
+    let todo = "to put it into service, stop the original, and run `tandem cluster drill --end`";
+    (original.hold == crate::Hold::Drill).then(|| Finding::bad("restore drill", Level::Warning, what, todo))
 }
 
 /// An operator has accepted the loss, and nothing is left to do.

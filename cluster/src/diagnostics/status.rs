@@ -38,6 +38,8 @@ pub struct RecoveryStatus {
     pub lost_nodes: Vec<crate::LostNodeStatus>,
     #[serde(skip)]
     pub lost_records: Vec<crate::archive::LostRecords>,
+    #[serde(skip)]
+    pub original: Option<crate::Original>,
 }
 
 /// The failures that the cluster survives without an operator.

@@ -207,7 +207,7 @@ async fn request_grant(
     let introduction = Client { cluster: token.cluster, node, name: name.to_owned(), ..Client::default() };
     let handshake = tokio::time::timeout(TIMEOUT, async {
         let stream = net::connect(address).await?;
-        let mut link = connect_pinned(stream, token.cluster, token.pin).await?;
+        let mut link = connect_pinned(stream, token.cluster, Some(token.pin)).await?;
         let invitation = (token.invitation, &token.secret);
         introduction.join(&mut link, invitation, request.der.clone()).await
     });

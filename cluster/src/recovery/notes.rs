@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use arc_swap::ArcSwap;
 use tandem_encoding::Record;
 
+use super::original::Original;
 use crate::diagnostics::status::RecoveryStatus;
 use crate::membership::lost::LostNodes;
 use crate::storage::archive::LostRecords;
@@ -25,6 +26,9 @@ pub(crate) struct Notes {
     /// Sorted.
     #[n(2)]
     pub(crate) lost_records: Vec<LostRecords>,
+    /// Set if the cluster was restored from a backup.
+    #[n(3)]
+    pub(crate) original: Option<Original>,
 }
 
 impl Notes {
@@ -40,6 +44,8 @@ impl Notes {
     pub(crate) fn merge(&mut self, other: &Notes) {
         self.lost.merge(&other.lost);
         self.add_lost_records(&other.lost_records);
+        self.original =
+            [self.original.take(), other.original.clone()].into_iter().flatten().max_by_key(|one| one.hold);
     }
 
     pub(crate) fn add_lost_records(&mut self, lost: &[LostRecords]) {
@@ -49,7 +55,8 @@ impl Notes {
     }
 
     pub(crate) fn status(&self) -> RecoveryStatus {
-        RecoveryStatus { lost_nodes: self.lost.statuses(), lost_records: self.lost_records.clone() }
+        let (lost_records, original) = (self.lost_records.clone(), self.original.clone());
+        RecoveryStatus { lost_nodes: self.lost.statuses(), lost_records, original }
     }
 }
 

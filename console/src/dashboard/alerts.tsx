@@ -75,6 +75,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   books_differ: [t("Ledger does not reconcile"), cluster],
   cluster_forked: [t("Cluster forked"), cluster],
   lost_node_served: [t("Lost node needs a salvage"), cluster],
+  restored_copy: [t("Restored copy beside its original"), cluster],
   state_diverged: [t("Replicas differ"), cluster],
   apply_failed: [t("Raft log entry failed"), cluster],
   job_failing: [t("Background job failing"), cluster],

@@ -97,11 +97,13 @@ impl Bucket {
     }
 
     pub async fn put(&self, key: &str, bytes: Vec<u8>) -> Result<(), BucketError> {
+        tandem_transport::outside::check().map_err(|closed| closed.to_string())?;
         within(transfer_time(bytes.len() as u64), self.s3.put(&self.path(key), bytes.into())).await.map(drop)
     }
 
     /// Succeeds also if the object does not exist.
     pub async fn delete(&self, key: &str) -> Result<(), BucketError> {
+        tandem_transport::outside::check().map_err(|closed| closed.to_string())?;
         match within(TIMEOUT, self.s3.delete(&self.path(key))).await {
             Err(error) if error.is_about_one_object => Ok(()),
             result => result,

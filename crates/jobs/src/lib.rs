@@ -46,7 +46,7 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use tandem_cluster::Cluster;
+use tandem_cluster::{Cluster, Reach};
 use tandem_integrations::{Egress, RemoteError};
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::{Command, Outcome, Principal, Role};
@@ -67,14 +67,27 @@ pub struct Service {
 }
 
 impl Service {
+    /// A job that acts on other systems. In a restored copy, it waits until that takes its original's place.
     fn of<J: Job>(cluster: &Cluster, job: J) -> Service {
+        Service::with_reach(Reach::Everything, cluster, job)
+    }
+
+    /// A job that changes only this cluster.
+    fn inside<J: Job>(cluster: &Cluster, job: J) -> Service {
+        Service::with_reach(Reach::Nothing, cluster, job)
+    }
+
+    fn with_reach<J: Job>(reach: Reach, cluster: &Cluster, job: J) -> Service {
         let (cluster, job) = (cluster.clone(), Arc::new(job));
         let start = move || -> JobFuture {
-            let (cluster, own) = (cluster.clone(), cluster.clone());
+            let (cluster, own, job) = (cluster.clone(), cluster.clone(), Arc::clone(&job));
             let alert = move |error: Option<&str>| {
                 own.alert_board().set(J::NAME, error.map(|error| failing(&own, J::NAME, error)))
             };
-            Box::pin(runner::run(Arc::clone(&job), move || runs_leader_jobs(&cluster), alert))
+            Box::pin(async move {
+                cluster.until_reach(reach).await;
+                runner::run(job, move || runs_leader_jobs(&cluster), alert).await
+            })
         };
         Service { name: J::NAME, start: Box::new(start) }
     }
@@ -94,7 +107,7 @@ fn runs_leader_jobs(cluster: &Cluster) -> bool {
 pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
     let (cluster, calendars) = (egress.cluster(), calendars::Calendars::new(egress));
     vec![
-        Service::of(cluster, emergency::Reports::new(egress)),
+        Service::inside(cluster, emergency::Reports::new(egress)),
         Service::of(cluster, Outbox::new(egress, mail::Mails::default())),
         Service::of(cluster, Outbox::new(egress, transcripts::Transcripts::default())),
         Service::of(cluster, object_stores::Mover::new(egress)),
@@ -102,16 +115,16 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, object_stores::Backups::new(egress)),
         Service::of(cluster, object_stores::BackupChecks::new(egress)),
         Service::of(cluster, object_stores::FileChecks::new(egress)),
-        Service::of(cluster, invoices::Invoicing(cluster.clone())),
-        Service::of(cluster, invoice_backfill::Backfilling::new(cluster)),
-        Service::of(cluster, periods::Periods(cluster.clone())),
+        Service::inside(cluster, invoices::Invoicing(cluster.clone())),
+        Service::inside(cluster, invoice_backfill::Backfilling::new(cluster)),
+        Service::inside(cluster, periods::Periods(cluster.clone())),
         Service::of(cluster, certificates::Orders::new(egress)),
         Service::of(cluster, certificates::Advice(egress.clone())),
         Service::of(cluster, moves::Moves::new(egress)),
-        Service::of(cluster, mobile_hours::MobileHours(cluster.clone())),
-        Service::of(cluster, night_modes::NightModeEnds(cluster.clone())),
+        Service::inside(cluster, mobile_hours::MobileHours(cluster.clone())),
+        Service::inside(cluster, night_modes::NightModeEnds(cluster.clone())),
         Service::of(cluster, queue_reports::QueueReports(egress.clone())),
-        Service::of(cluster, reviews::Reviews(cluster.clone())),
+        Service::inside(cluster, reviews::Reviews(cluster.clone())),
         Service::of(cluster, Outbox::new(egress, Commerce(suppliers::Numbers::default()))),
         Service::of(cluster, Outbox::new(egress, Commerce(payments::Payments::default()))),
         Service::of(cluster, Outbox::new(egress, Commerce(redirects::Redirects::default()))),
@@ -121,7 +134,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, sms::Sms(egress.clone())),
         Service::of(cluster, crm::CallLogging::new(egress)),
         Service::of(cluster, calendars::Fetch(Arc::clone(&calendars))),
-        Service::of(cluster, calendars::Status(calendars)),
+        Service::inside(cluster, calendars::Status(calendars)),
     ]
 }
 
@@ -130,10 +143,10 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
 pub fn cdr_exports(egress: &Egress, data: PathBuf) -> Vec<Service> {
     let cluster = egress.cluster();
     vec![
-        Service::of(cluster, archive_periods::Periods(cluster.clone())),
+        Service::inside(cluster, archive_periods::Periods(cluster.clone())),
         Service::of(cluster, object_stores::History::new(egress)),
-        Service::of(cluster, cdr_catalog::Catalog(cluster.clone())),
-        Service::of(cluster, privacy::Privacy::new(cluster.clone(), data.clone())),
+        Service::inside(cluster, cdr_catalog::Catalog(cluster.clone())),
+        Service::inside(cluster, privacy::Privacy::new(cluster.clone(), data.clone())),
         Service::of(cluster, cdr_feeds::Feeds::new(egress)),
         Service::of(cluster, cdr_files::Files { cluster: cluster.clone(), data }),
     ]
@@ -162,9 +175,9 @@ pub fn alerts(
 ) -> [Service; 3] {
     let (cluster, alerting) = (egress.cluster(), alerts::Alerting::new(egress, render));
     [
-        Service::of(cluster, alerts::Survey(Arc::clone(&alerting))),
-        Service::of(cluster, alerts::History::new(Arc::clone(&alerting))),
-        Service::of(cluster, alerts::Notify(alerting)),
+        Service::inside(cluster, alerts::Survey(Arc::clone(&alerting))),
+        Service::inside(cluster, alerts::History::new(Arc::clone(&alerting))),
+        Service::with_reach(Reach::Urgent, cluster, alerts::Notify(alerting)),
     ]
 }
 

@@ -71,6 +71,11 @@ pub trait DecisionContext {
 
     /// Whether a call to this address failed recently, so that it should be tried last.
     fn is_avoided(&self, address: SocketAddr) -> bool;
+
+    /// False in a restored copy that must leave carriers and Teams to its original.
+    fn may_reach_carriers(&self, _is_emergency: bool) -> bool {
+        true
+    }
 }
 
 /// The amount of signalling work that waits in a node.

@@ -9,6 +9,7 @@ use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::{Client, Method, RequestBuilder, Url};
 
 use crate::dns::last_known;
+use crate::outside;
 use crate::redirect::{self, Follow};
 
 /// The addresses that a request may reach, and the redirects that it follows.
@@ -60,6 +61,12 @@ pub enum HttpClientError {
     CalendarTooLarge,
 }
 
+impl From<outside::Closed> for HttpClientError {
+    fn from(closed: outside::Closed) -> HttpClientError {
+        HttpClientError::Connection(closed.to_string())
+    }
+}
+
 const CALENDAR_MAX_MIB: usize = 32;
 /// Some servers and web application firewalls refuse a request without `User-Agent`.
 const USER_AGENT: &str = concat!("Tandem/", env!("CARGO_PKG_VERSION"));
@@ -75,6 +82,9 @@ impl HttpClient {
 
     /// The connections of a policy. The first use blocks for a moment, because it loads the system's CA certificates.
     pub fn pool(&self, policy: Policy) -> Result<&Client, HttpClientError> {
+        if policy != Policy::Bucket {
+            outside::check()?;
+        }
         let [provider, tenant, calendar, untrusted, bucket] = &*self.pools;
         let (pool, follow) = match policy {
             Policy::Provider => (provider, Follow::SameRequest),
@@ -116,6 +126,7 @@ impl HttpClient {
         host: &str,
         port: u16,
     ) -> Result<tokio::net::TcpStream, HttpClientError> {
+        outside::check()?;
         let failed = |error: std::io::Error| connection_error(&error);
         let allowed =
             self.filter(policy).lookup(host.trim_matches(['[', ']']), port).await.map_err(failed)?;

@@ -14,6 +14,7 @@ pub mod clock;
 pub mod dns;
 pub mod dscp;
 pub mod http;
+pub mod outside;
 pub mod redirect;
 pub mod rtp;
 pub mod sip;

@@ -106,6 +106,7 @@ pub async fn send_with(
     more: Vec<Attachment>,
     timeout: Duration,
 ) -> Result<(), MailError> {
+    crate::outside::check().map_err(|closed| MailError::Refused(closed.to_string()))?;
     let envelope = envelope(&email).map_err(MailError::InvalidMessage)?;
     let message = written(email, more).map_err(|error| MailError::InvalidMessage(error.to_string()))?;
     let timeout = timeout + Duration::from_secs((message.len() / SLOWEST_UPLOAD) as u64);

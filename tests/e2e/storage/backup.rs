@@ -139,6 +139,12 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
         (answer.status() == Some(200)).then_some(())
     });
 
+    assert_eq!(status["recovery"]["restore"]["original_cluster_id"], old["cluster_id"]);
+    assert_eq!(
+        cli_json(new, demo.token(), &["cluster", "drill", "--end"]).expect("a view")["state"],
+        "in_service"
+    );
+
     // The old cluster goes on using the same log positions, so the IDs of new events have a further part.
     let (at, requests) = web::serve(|_| (200, "{}".to_owned()));
     let url = format!("http://{at}/");

@@ -8,6 +8,7 @@ use tandem_state::archive::{Stream, StreamHead};
 use super::pieces::PieceSource;
 use super::{BackupPart, PartReader, RestoreError, damaged, decode_state};
 use crate::config::Timing;
+use crate::recovery::notes::Notes;
 use crate::recovery::offline::{OfflineNode, open_archive};
 use crate::security::storage_key::DataDirectory;
 use crate::storage::archive::Archive;
@@ -25,7 +26,8 @@ pub async fn fill_history(
     node.log.close().await;
     let mut parts = PartReader::open(from, passphrase)?.with(pieces);
     let BackupPart::Head(head) = parts.first()? else { return Err(damaged("it has no header")) };
-    if head.cluster_id != node.identity.cluster {
+    let original = Notes::load(&directory.path).map_err(io::Error::other)?.original;
+    if head.cluster_id != node.identity.cluster && original.is_none_or(|one| one.cluster != head.cluster_id) {
         return Err(unfit(&format!("is of cluster {}", head.cluster_id)));
     }
     let store = open_archive(directory).map_err(io::Error::other)?;

@@ -20,6 +20,7 @@ use crate::membership::setup::Initialised;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::raft::{LogId, SnapshotMeta, StoredMembership};
 use crate::recovery::notes::Notes;
+use crate::recovery::original::Original;
 use crate::rpc::handshake::Key;
 use crate::security::encryption::Encryption;
 use crate::security::storage_key::DataDirectory;
@@ -33,6 +34,8 @@ use crate::version::newest;
 pub struct RestoreOptions {
     /// Go on without the content of a piece that is damaged or missing.
     pub skips_damaged: bool,
+    /// The copy does nothing outside, until an operator ends the drill.
+    pub is_drill: bool,
 }
 
 /// The result of a restore.
@@ -48,6 +51,7 @@ pub struct Restored {
     pub object_stores: Vec<String>,
     /// What the state refers to, and the restored cluster lacks.
     pub losses: Vec<Loss>,
+    pub original: Original,
 }
 
 /// Restores a backup into `data` as the first node of a new cluster, offline. Active calls are ended, phones must
@@ -67,11 +71,18 @@ pub async fn restore(
         parts.skip_damaged(head.position);
     }
     let _lock = crate::membership::setup::claim(data)?;
-    match restore_into(to, &mut parts, keys, &head).await {
+    match restore_into(to, &mut parts, keys, &head, options).await {
         // The identity is written last, so that a partly restored directory holds no node.
-        Ok((identity, object_stores, losses)) => {
+        Ok((identity, object_stores, losses, original)) => {
             let node = crate::membership::setup::finish(data, &identity)?;
-            Ok(Restored { node, head, is_migrated: parts.migration.is_some(), object_stores, losses })
+            Ok(Restored {
+                node,
+                head,
+                is_migrated: parts.migration.is_some(),
+                object_stores,
+                losses,
+                original,
+            })
         }
         Err(error) => {
             crate::membership::setup::undo(data);
@@ -85,7 +96,8 @@ async fn restore_into(
     parts: &mut PartReader<'_, impl Read>,
     keys: Vec<Key>,
     head: &BackupHead,
-) -> Result<(Identity, Vec<String>, Vec<Loss>), RestoreError> {
+    options: RestoreOptions,
+) -> Result<(Identity, Vec<String>, Vec<Loss>, Original), RestoreError> {
     if keys.is_empty() {
         return Err(damaged("it has no keys"));
     }
@@ -149,7 +161,8 @@ async fn restore_into(
     }
     indexes.finish(&state, parts.skipped())?;
     let losses = losses::find(&state, archive.fetched_lost(), &files, parts.skipped());
-    let mut notes = Notes::default();
+    let original = Original::of_backup(head.cluster_id, &state, options.is_drill);
+    let mut notes = Notes { original: Some(original.clone()), ..Notes::default() };
     notes.add_lost_records(archive.fetched_lost());
     notes.store(data).map_err(io::Error::other)?;
     store_names(data, node_names, &state, &archive)?;
@@ -170,7 +183,7 @@ async fn restore_into(
         .with(&encryption)
         .store(&single_node_meta(identity.node, position), &state)
         .map_err(|e| damaged(&e))?;
-    Ok((identity, object_stores, losses))
+    Ok((identity, object_stores, losses, original))
 }
 
 /// Marks the CDRs of the calls that the restore has ended, which webhook feeds leave out.

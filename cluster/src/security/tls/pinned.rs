@@ -18,11 +18,12 @@ use super::ends::{provider, roots};
 use super::{Pin, authority::pin_of, cluster_name, server_name};
 use crate::rpc::Link;
 
-/// Connects to a member of the cluster whose CA has `pin`.
+/// Connects to a member of the cluster whose CA has `pin`. Without a pin, this shows only that the server claims to be
+/// one, so nothing may be sent.
 pub(crate) async fn connect_pinned(
     stream: impl Link + 'static,
     cluster: ClusterId,
-    pin: Pin,
+    pin: Option<Pin>,
 ) -> io::Result<Box<dyn Link>> {
     let provider = provider();
     let verifier = Arc::new(PinnedVerifier { pin, provider: Arc::clone(&provider) });
@@ -50,15 +51,16 @@ impl std::error::Error for WrongPin {}
 
 #[derive(Debug)]
 struct PinnedVerifier {
-    pin: Pin,
+    pin: Option<Pin>,
     provider: Arc<CryptoProvider>,
 }
 
 impl PinnedVerifier {
     /// Finds the pinned CA in the presented chain.
     fn authority<'a>(&self, chain: &'a [CertificateDer<'a>]) -> Result<&'a CertificateDer<'a>, Error> {
-        let is_pinned =
-            |certificate: &&CertificateDer<'_>| pin_of(certificate).is_ok_and(|pin| pin == self.pin);
+        let is_pinned = |certificate: &&CertificateDer<'_>| {
+            self.pin.is_none_or(|pin| pin_of(certificate).is_ok_and(|own| own == pin))
+        };
         let wrong = || CertificateError::Other(OtherError(Arc::new(WrongPin)));
         chain.iter().find(is_pinned).ok_or_else(|| Error::InvalidCertificate(wrong()))
     }

@@ -47,7 +47,7 @@ async fn pinned_handshake(
     server: &TlsContext,
 ) -> (Result<u8, String>, Result<PeerCertificate, String>) {
     let (here, there) = duplex(64 * 1024);
-    let run_client = async { greet(connect_pinned(here, CLUSTER, pin).await?).await };
+    let run_client = async { greet(connect_pinned(here, CLUSTER, Some(pin)).await?).await };
     let (client_result, server_result) = tokio::join!(run_client, echo(server, there));
     (client_result.map_err(|e| explain(&e)), server_result.map_err(|e| explain(&e)))
 }

@@ -8,6 +8,7 @@ pub(crate) mod certificates;
 pub(crate) mod cluster;
 pub(crate) mod cluster_time;
 pub(crate) mod cluster_version;
+pub(crate) mod drill;
 pub(crate) mod health;
 pub(crate) mod members;
 pub(crate) mod salvage;
@@ -26,6 +27,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     cluster::add_to(table);
     cluster_time::add_to(table);
     cluster_version::add_to(table);
+    drill::add_to(table);
     survival::add_to(table);
     health::add_to(table);
     members::add_to(table);

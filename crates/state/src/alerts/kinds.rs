@@ -126,6 +126,8 @@ kinds! {
         "Two survivors were forced apart, and both run",
     LostNodeServed "lost_node_served" "TandemLostNodeServed" Page 0 "quorum-lost"
         "A node that was declared lost has writes that the cluster lacks, and is not salvaged yet",
+    RestoredCopy "restored_copy" "TandemRestoredCopy" Page 0 "restore"
+        "A restored cluster holds back because of its original, or has replaced one of which nodes still run",
     StateDiverged "state_diverged" "TandemStateDiverged" Page 0 "state-diverged"
         "The nodes' replicated states differ, or nodes run on older copies of their disks",
     ApplyFailed "apply_failed" "TandemApplyFailed" Page 0 "apply-failed"

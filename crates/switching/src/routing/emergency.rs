@@ -132,7 +132,8 @@ pub(super) fn route(
         let line = EmergencyLine { call: Arc::clone(&call), location, trunks: Vec::new() };
         let rated = trunks::as_presented(candidate.trunk, caller, &to.number);
         let rate = super::rating::carrier_rate(ctx, tenant, candidate.trunk, rated);
-        let hops = trunks::targets(ctx, (tenant, candidate.trunk), &called, caller, (None, rate.as_ref()));
+        let hops =
+            trunks::targets(ctx, true, (tenant, candidate.trunk), &called, caller, (None, rate.as_ref()));
         hops.into_iter().map(move |hop| with_line(hop, line.clone()))
     });
     let mut hops: Vec<Target> = hops.collect();

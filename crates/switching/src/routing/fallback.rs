@@ -48,7 +48,7 @@ impl<'a> Fallback<'a> {
         let own = Some(self.caller).filter(|party| !party.number.is_empty());
         let caller = Caller { own, is_private: self.is_private, ..Caller::default() };
         let to = Party { number: called.to_owned(), name: String::new() };
-        let hops = trunks::targets(&self.ctx, (self.tenant, self.trunk), &to, caller, (None, None));
+        let hops = trunks::targets(&self.ctx, false, (self.tenant, self.trunk), &to, caller, (None, None));
         // The INVITE then waits for the attempt's commit, so the attempt is there if the call comes back.
         trunks::in_sequence(hops.into_iter().map(|hop| Target { has_channel_limit: true, ..hop }))
     }

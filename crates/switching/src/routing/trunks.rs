@@ -196,6 +196,9 @@ pub(super) fn as_presented<'a>(trunk: &Trunk, caller: Caller<'a>, to: &'a str) -
 
 /// Why this node cannot use a trunk, or tries it last. The text is shown to users, after the trunk's name.
 pub fn unavailable_reason(ctx: &NodeContext<'_>, trunk: &Trunk) -> Option<&'static str> {
+    if !ctx.local.may_reach_carriers(false) {
+        return Some("is not used, because this cluster is a restored copy that holds back");
+    }
     let hops = hops(ctx, trunk);
     if hops.is_empty() {
         return Some("cannot be resolved in DNS");
@@ -207,6 +210,7 @@ pub fn unavailable_reason(ctx: &NodeContext<'_>, trunk: &Trunk) -> Option<&'stat
 
 pub(super) fn targets(
     ctx: &NodeContext<'_>,
+    is_emergency: bool,
     (tenant, trunk): (TenantId, &Trunk),
     to: &Party,
     caller: Caller<'_>,
@@ -229,7 +233,7 @@ pub(super) fn targets(
             stir: stir.clone(),
             ..trunk_line(trunk)
         });
-        let flow = flow(ctx, hop, proxy.host)?;
+        let flow = flow_for(ctx, hop, proxy.host, is_emergency)?;
         let sent_by = routing::sent_by(ctx.view, &flow);
         let uri = format!("sip:{number}@{host}{port}{}", transport_parameter(hop.transport));
         Some(Target { srtp: trunk.srtp, trunk_line: Some(trunk_line), ..Target::new(flow, sent_by, uri) })
@@ -302,6 +306,13 @@ pub(super) const SECURE_PORT: u16 = 5061;
 
 /// The flow to a trunk address. With TLS, the carrier's certificate must be valid for `host`.
 pub(crate) fn flow(ctx: &NodeContext<'_>, hop: Hop, host: &str) -> Option<Flow> {
+    flow_for(ctx, hop, host, false)
+}
+
+fn flow_for(ctx: &NodeContext<'_>, hop: Hop, host: &str, is_emergency: bool) -> Option<Flow> {
+    if !ctx.local.may_reach_carriers(is_emergency) {
+        return None;
+    }
     if hop.transport != Transport::Udp {
         let name = Some(host).filter(|_| hop.transport == Transport::Tls);
         return ctx.local.connect(hop.address, name);

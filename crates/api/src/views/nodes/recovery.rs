@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_cluster::archive::LostRecords;
-use tandem_cluster::{LostNodeStatus, RecoveryStatus};
+use tandem_cluster::{Hold, LostNodeStatus, Original, RecoveryStatus};
 use utoipa::ToSchema;
 
 /// What is left of forced quorums and restores.
@@ -12,6 +12,8 @@ pub struct RecoveryView {
     pub lost_nodes: Vec<LostNodeView>,
     /// Lost history. The records that a forced quorum or a restore has given up.
     pub lost_records: Vec<LostRecordsView>,
+    /// Restore. `null` unless the cluster was restored from a backup.
+    pub restore: Option<RestoreView>,
 }
 
 /// A member that was declared lost.
@@ -34,6 +36,29 @@ pub struct LostRecordsView {
     pub position: u64,
 }
 
+/// How a restored cluster stands to its original.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RestoreView {
+    /// Original. The ID of the backup's cluster. Example: `"3f9a1c0b7d2e4f68"`.
+    pub original_cluster_id: String,
+    /// State. `drill`: the copy does nothing outside. `beside_original`: it has found the original running, and passes
+    /// only emergency calls and alerts, as it does while `searching`. `in_service`: it has taken the original's place.
+    /// Example: `"drill"`.
+    pub state: String,
+}
+
+impl From<Original> for RestoreView {
+    fn from(original: Original) -> RestoreView {
+        let state = match original.hold {
+            Hold::Searching => "searching",
+            Hold::BesideOriginal => "beside_original",
+            Hold::Drill => "drill",
+            Hold::Released => "in_service",
+        };
+        RestoreView { original_cluster_id: original.cluster.to_string(), state: state.to_owned() }
+    }
+}
+
 impl From<RecoveryStatus> for RecoveryView {
     fn from(status: RecoveryStatus) -> RecoveryView {
         let lost = |LostNodeStatus { id, name, needs_salvage }| LostNodeView {
@@ -46,6 +71,7 @@ impl From<RecoveryStatus> for RecoveryView {
         RecoveryView {
             lost_nodes: status.lost_nodes.into_iter().map(lost).collect(),
             lost_records: status.lost_records.into_iter().map(records).collect(),
+            restore: status.original.map(RestoreView::from),
         }
     }
 }

@@ -138,7 +138,7 @@ fn trunk_target(
         let has_channel_limit = trunk.channels.is_some();
         let charge = if trunk.tenant.is_some() { own.as_ref() } else { charge };
         let rate = rating::carrier_rate(ctx, tenant, trunk, as_presented(trunk, caller, &priced));
-        let hops = targets(ctx, (tenant, trunk), &to, caller, (charge, rate.as_ref())).into_iter();
+        let hops = targets(ctx, false, (tenant, trunk), &to, caller, (charge, rate.as_ref())).into_iter();
         hops.map(move |hop| Target { has_channel_limit, ..hop })
     };
     let mut hops: Vec<Target> = offers.iter().flat_map(|offer| hops_of(offer.trunk)).collect();

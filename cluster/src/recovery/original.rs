@@ -1,0 +1,186 @@
+//! A restored cluster and its original (decision 0188).
+//!
+//! A copy has the original's trunks, gateways and feeds. It uses them only once it has looked for the original in vain,
+//! or once an operator has said that it takes the original's place.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tandem_encoding::Record;
+use tandem_state::alerts::{Alert, AlertKind};
+use tandem_state::{ClusterId, State};
+
+use crate::cluster::Cluster;
+use crate::leadership::clock::wall_ms;
+use crate::node::Node;
+use crate::rpc::net;
+use crate::security::tls::connect_pinned;
+
+const CHECK: &str = "original cluster";
+const TIMEOUT: Duration = Duration::from_secs(2);
+const INTERVAL: Duration = Duration::from_secs(10);
+/// The interval after the first hour without a response. Others may have those addresses by now.
+const QUIET_INTERVAL: Duration = Duration::from_secs(300);
+const QUIET_AFTER: u32 = 360;
+const SEARCH_MAX_MS: u64 = 30 * 86_400_000;
+const RELEASE_POLL: Duration = Duration::from_millis(100);
+
+/// How a restored cluster stands to its original. It only ever moves down this list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
+pub enum Hold {
+    /// It has yet to look for the original.
+    #[n(1)]
+    Searching,
+    /// It has found most of the original's nodes running.
+    #[n(2)]
+    BesideOriginal,
+    #[n(3)]
+    Drill,
+    /// It has taken the original's place.
+    #[n(4)]
+    Released,
+}
+
+/// What a cluster may do outside itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Reach {
+    Nothing,
+    /// Emergency calls and alerts.
+    Urgent,
+    Everything,
+}
+
+/// The cluster of a backup.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Original {
+    #[n(1)]
+    pub cluster: ClusterId,
+    /// The name and the cluster address of each member.
+    #[n(2)]
+    members: Vec<(String, String)>,
+    /// The wall clock's time of the restore.
+    #[n(3)]
+    restored_ms: u64,
+    #[n(4)]
+    pub hold: Hold,
+}
+
+impl Original {
+    pub(super) fn of_backup(cluster: ClusterId, state: &State, is_drill: bool) -> Original {
+        let members =
+            state.nodes.records().values().map(|node| (node.name.clone(), node.cluster_address.clone()));
+        let hold = if is_drill { Hold::Drill } else { Hold::Searching };
+        Original { cluster, members: members.collect(), restored_ms: wall_ms(), hold }
+    }
+
+    /// The members that show a certificate of their cluster. Every release does, to anyone who connects.
+    async fn running(&self) -> Vec<&str> {
+        let responds =
+            async |address: &str| connect_pinned(net::connect(address).await?, self.cluster, None).await;
+        let looks = self.members.iter().map(async |(name, address)| {
+            matches!(tokio::time::timeout(TIMEOUT, responds(address)).await, Ok(Ok(_)))
+                .then_some(name.as_str())
+        });
+        join_all(looks).await.into_iter().flatten().collect()
+    }
+
+    /// A witness or one node that has outlived a disaster must not keep the copy from serving.
+    fn is_majority(&self, running: &[&str]) -> bool {
+        running.len() * 2 > self.members.len()
+    }
+
+    /// Whether a copy that starts now would hold back.
+    pub async fn is_alive(&self) -> bool {
+        self.is_majority(&self.running().await)
+    }
+
+    fn alert(&self, hold: Hold, running: &[&str]) -> Option<Alert> {
+        let message = match hold {
+            Hold::BesideOriginal => format!(
+                "This cluster is a restored copy of cluster {}, which was running when the copy started. The copy \
+                 holds back all but emergency calls and alerts. To put it into service, stop the original, and run \
+                 `tandem cluster drill --end`.",
+                self.cluster
+            ),
+            Hold::Released if !running.is_empty() => format!(
+                "This cluster has replaced cluster {}, of which {} still runs. Both may take calls and payments. Stop \
+                 the old nodes, and run `tandem salvage` on their data directories.",
+                self.cluster,
+                running.join(", ")
+            ),
+            Hold::Searching | Hold::Drill | Hold::Released => return None,
+        };
+        Some(Alert::critical(AlertKind::RestoredCopy, &self.cluster.to_string(), message))
+    }
+}
+
+impl Node {
+    fn hold(&self) -> Hold {
+        self.notes.get().original.as_ref().map_or(Hold::Released, |original| original.hold)
+    }
+
+    fn advance_hold(&self, from: impl Fn(Hold) -> bool, to: Hold) -> Result<(), String> {
+        let advanced = self.notes.change(|notes| {
+            notes
+                .original
+                .iter_mut()
+                .filter(|original| from(original.hold))
+                .for_each(|original| original.hold = to);
+        });
+        advanced.map_err(|error| error.to_string())
+    }
+
+    async fn leaves(&self, hold: Hold) {
+        while self.hold() == hold {
+            tokio::time::sleep(RELEASE_POLL).await;
+        }
+    }
+}
+
+impl Cluster {
+    pub fn reach(&self) -> Reach {
+        match self.node().hold() {
+            Hold::Drill => Reach::Nothing,
+            Hold::Searching | Hold::BesideOriginal => Reach::Urgent,
+            Hold::Released => Reach::Everything,
+        }
+    }
+
+    /// A cluster's reach never shrinks, so a task waits for it once, before it begins.
+    pub async fn until_reach(&self, needed: Reach) {
+        while self.reach() < needed {
+            tokio::time::sleep(RELEASE_POLL).await;
+        }
+    }
+
+    /// Lets a restored copy take its original's place. The other nodes learn it with their next ping.
+    pub fn end_drill(&self) -> Result<(), String> {
+        self.node().advance_hold(|_| true, Hold::Released)
+    }
+}
+
+/// Looks for the original of a restored cluster, until the node stops.
+pub(crate) async fn watch(node: Arc<Node>) {
+    let mut silent_rounds = 0;
+    while let Some(original) = node.notes.get().original.clone() {
+        let is_old = wall_ms().saturating_sub(original.restored_ms) > SEARCH_MAX_MS;
+        let running = match original.hold {
+            Hold::Released if is_old && silent_rounds > 0 => break,
+            Hold::Searching | Hold::Released => original.running().await,
+            Hold::BesideOriginal | Hold::Drill => Vec::new(),
+        };
+        let found = if original.is_majority(&running) { Hold::BesideOriginal } else { Hold::Released };
+        let _ = node.advance_hold(|hold| hold == Hold::Searching, found);
+        let hold = node.hold();
+        node.shared.alerts.set(CHECK, original.alert(hold, &running));
+        metrics::gauge!("tandem_restored_copy_held").set(u8::from(hold != Hold::Released));
+        silent_rounds = if running.is_empty() { silent_rounds + 1 } else { 0 };
+        match hold {
+            Hold::Released if silent_rounds > QUIET_AFTER => tokio::time::sleep(QUIET_INTERVAL).await,
+            Hold::Released => tokio::time::sleep(INTERVAL).await,
+            held => node.leaves(held).await,
+        }
+    }
+    std::future::pending().await
+}
