@@ -8,11 +8,13 @@ use std::time::{Duration, Instant};
 use tandem_sip::message::Message;
 use tandem_state::config::Trunk;
 use tandem_state::trunks::legacy;
-use tandem_state::{Command, State, TenantId};
+use tandem_state::{Command, NodeRecord, Role, State, TenantId};
 use tandem_switching::context::NodeContext;
 use tandem_switching::endpoint::Input;
 use tandem_switching::endpoint::dialog::DialogId;
-use tandem_switching::routing::trunks::{NO_RESPONSE, RegistrationStatus, TrunkRegistration};
+use tandem_switching::routing::trunks::{
+    NO_RESPONSE, RegistrationStatus, TrunkRegistration, contested_interval_ms,
+};
 
 use crate::sip::client::Client;
 use crate::sip::connections;
@@ -33,6 +35,8 @@ struct Held {
     current: BTreeMap<String, (TrunkRegistration, RegistrationStatus)>,
     /// Registrations whose bindings are being removed.
     ending: Vec<TrunkRegistration>,
+    /// While a node that is down may register too: when that began, and the time of the last refresh against it.
+    contest_ms: Option<(u64, u64)>,
 }
 
 impl TrunkRegistrations {
@@ -82,6 +86,7 @@ impl Held {
             *self = Held::default();
         }
         self.follow_configuration(ctx, is_registrar);
+        self.outbid_lone_nodes(ctx);
         for (message, flow) in self.all().filter_map(|one| one.poll(ctx, &client.product)) {
             if let Some(under) = ctx.lease.epoch {
                 client.endpoints.send(Input::Request { message, flow, under });
@@ -92,6 +97,26 @@ impl Held {
             // binding.
             let successor = self.current.get_mut(ended.trunk_name()).map(|(successor, _)| successor);
             successor.filter(|one| one.flow().is_some()).into_iter().for_each(TrunkRegistration::refresh);
+        }
+    }
+
+    /// A carrier may keep only the last binding, and a node in survival mode registers without knowing of this side.
+    fn outbid_lone_nodes(&mut self, ctx: &NodeContext<'_>) {
+        let (nodes, now_ms) = (&ctx.view.nodes, ctx.now.steady_ms);
+        let may_be_alone =
+            |node: &NodeRecord| node.role == Role::Full && !node.draining && nodes.is_down(node.id);
+        let is_contested = ctx.view.survival.is_allowed()
+            && ctx.view.lone().is_none()
+            && nodes.records().values().any(may_be_alone);
+        let (since_ms, last_ms) = self.contest_ms.unwrap_or((now_ms, now_ms));
+        let is_due = match is_contested {
+            true => contested_interval_ms(now_ms - since_ms)
+                .is_some_and(|interval_ms| now_ms - last_ms >= interval_ms),
+            false => self.contest_ms.is_some(),
+        };
+        self.contest_ms = is_contested.then_some((since_ms, if is_due { now_ms } else { last_ms }));
+        if is_due {
+            self.current.values_mut().for_each(|(registration, _)| registration.reassert());
         }
     }
 

@@ -15,7 +15,8 @@ pub struct RegisterRequest<'a> {
     pub registrar: &'a str,
     /// The URI in `From` and `To`.
     pub address_of_record: &'a str,
-    pub contact: &'a str,
+    /// Without one, the request only asks for the bindings (section 10.2.3).
+    pub contact: Option<&'a str>,
     /// The whole `Via` value.
     pub via: &'a str,
     /// The Call-ID, which is the From tag too.
@@ -38,10 +39,12 @@ impl RegisterRequest<'_> {
             headers::To::new(format!("<{}>", self.address_of_record)).into(),
             headers::CallId::new(self.call_id).into(),
             headers::CSeq::from(rsip::typed::CSeq { seq: self.cseq, method: rsip::Method::Register }).into(),
-            headers::Contact::new(format!("<{}>", self.contact)).into(),
-            headers::Expires::from(self.expires_s).into(),
-            headers::UserAgent::new(self.user_agent).into(),
         ];
+        if let Some(contact) = self.contact {
+            headers.push(headers::Contact::new(format!("<{contact}>")).into());
+            headers.push(headers::Expires::from(self.expires_s).into());
+        }
+        headers.push(headers::UserAgent::new(self.user_agent).into());
         headers.extend(self.credentials.iter().map(|(value, is_for_proxy)| match *is_for_proxy {
             true => rsip::Header::from(headers::ProxyAuthorization::new(value.as_str())),
             false => headers::Authorization::new(value.as_str()).into(),
@@ -64,15 +67,31 @@ fn registrar_uri(text: &str) -> Option<rsip::Uri> {
     Some(rsip::Uri { scheme: Some(rsip::Scheme::Sip), host_with_port: host.into(), ..rsip::Uri::default() })
 }
 
+fn is_same_binding(one: &Uri<'_>, other: &Uri<'_>) -> bool {
+    one.user == other.user
+        && one.is_same_host(other)
+        && one.port.unwrap_or(5060) == other.port.unwrap_or(5060)
+}
+
+/// The seconds that are left of the binding `contact`, and of the longest other one that a 2xx lists.
+pub fn own_and_other_s(response: &Message, contact: &str) -> [Option<u32>; 2] {
+    let own = Uri::parse(contact).ok();
+    let is_own = |binding: &NameAddr<'_>| {
+        binding.parse_uri().ok().zip(own.as_ref()).is_some_and(|(uri, own)| is_same_binding(&uri, own))
+    };
+    [true, false].map(|wanted| {
+        let bindings = response.values(Header::Contact).filter_map(|value| NameAddr::parse(value).ok());
+        bindings.filter(|binding| is_own(binding) == wanted).filter_map(|binding| binding.expires()).max()
+    })
+}
+
 /// The seconds that a 2xx grants to `contact`. The response lists all bindings of the address of record (section 10.3).
 ///
 /// If no binding matches, as when a NAT or the registrar has rewritten ours, the shortest one counts.
 pub fn granted_s(response: &Message, contact: &str) -> Option<u32> {
     let own = Uri::parse(contact).ok()?;
     let bindings = || response.values(Header::Contact).filter_map(|value| NameAddr::parse(value).ok());
-    let is_own = |uri: Uri<'_>| {
-        uri.user == own.user && uri.is_same_host(&own) && uri.port.unwrap_or(5060) == own.port.unwrap_or(5060)
-    };
+    let is_own = |uri: Uri<'_>| is_same_binding(&uri, &own);
     let header = || response.header(Header::Expires)?.trim().parse().ok();
     match bindings().find(|binding| binding.parse_uri().is_ok_and(is_own)) {
         Some(binding) => binding.expires().or_else(header),

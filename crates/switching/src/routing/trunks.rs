@@ -12,7 +12,7 @@ pub(crate) use inbound::{called_did, inbound_parties};
 pub(crate) use lcr::{SkipReason, TrunkCandidate, candidates, is_full};
 pub(crate) use outbound::reroute;
 pub(crate) use redirect::redirect_targets;
-pub use registration::{NO_RESPONSE, RegistrationStatus, TrunkRegistration};
+pub use registration::{NO_RESPONSE, RegistrationStatus, TrunkRegistration, contested_interval_ms};
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

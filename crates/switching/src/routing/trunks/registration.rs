@@ -1,17 +1,21 @@
 //! Trunk registration: Tandem sends REGISTER to a carrier that requires it (RFC 3261 section 10). One node does so at a
 //! time.
 
+mod deference;
+
 use std::net::SocketAddr;
 
 use tandem_sip::digest::{Algorithm, ClientCredentials, ServerChallenge, ha1_md5, ha1_sha256};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_sip::register::{RegisterRequest, granted_s};
+use tandem_sip::register::{RegisterRequest, granted_s, own_and_other_s};
 use tandem_sip::uri::escape_user;
 use tandem_state::Flow;
 use tandem_state::config::{Login, Trunk};
 
+use self::deference::Deference;
+pub use self::deference::contested_interval_ms;
 use super::{domain, flow, hops, transport_parameter};
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
@@ -66,6 +70,8 @@ pub struct TrunkRegistration {
     /// The flow and Contact of the last request. The registration stays at that address while it responds.
     last: Option<(Flow, String)>,
     is_ending: bool,
+    /// Set in survival mode.
+    deference: Option<Deference>,
 }
 
 #[derive(Debug, Clone)]
@@ -113,6 +119,7 @@ impl TrunkRegistration {
             failed_addresses: Vec::new(),
             last: None,
             is_ending: false,
+            deference: ctx.view.lone().map(|_| Deference::default()),
         }
     }
 
@@ -160,6 +167,30 @@ impl TrunkRegistration {
         self.forget_challenges();
     }
 
+    /// Refreshes a registration that has succeeded, unless a request is under way.
+    pub fn reassert(&mut self) {
+        if self.status == RegistrationStatus::Registered
+            && matches!(self.phase, Phase::Due { at_ms } if at_ms > 0)
+        {
+            self.refresh();
+        }
+    }
+
+    fn is_asking(&self) -> bool {
+        !self.is_ending && self.deference.as_ref().is_some_and(Deference::is_asking)
+    }
+
+    /// Ends a query. A carrier need not support it, so a failure is none of the registration.
+    fn on_answer(&mut self, ctx: &NodeContext<'_>, accepted: Option<&Message>) {
+        self.forget_challenges();
+        let left_s = accepted
+            .zip(self.last.as_ref())
+            .map(|(response, (_, contact))| own_and_other_s(response, contact));
+        if let Some(deference) = &mut self.deference {
+            self.phase = Phase::Due { at_ms: deference.on_answer(ctx.now.steady_ms, left_s) };
+        }
+    }
+
     /// Removes the binding at the carrier, if there may be one.
     pub fn end(&mut self) {
         let may_be_bound = self.flow().is_some() || matches!(self.phase, Phase::Sent { .. });
@@ -201,7 +232,7 @@ impl TrunkRegistration {
         let request = RegisterRequest {
             registrar: &registrar,
             address_of_record: &format!("sip:{user}@{domain}"),
-            contact: &contact,
+            contact: Some(contact.as_str()).filter(|_| !self.is_asking()),
             via: &format!("SIP/2.0/{transport} {sent_by};branch={branch};rport"),
             call_id: &self.dialog.to_string(),
             cseq: self.cseq,
@@ -257,6 +288,7 @@ impl TrunkRegistration {
             }
             423 if self.accept_min_expires(response) => self.refresh(),
             _ if self.is_ending && matches!(self.phase, Phase::Due { .. }) => {}
+            200..=299 if self.is_asking() => self.on_answer(ctx, Some(response)),
             200..=299 if !self.is_ending => self.on_registered(ctx, response),
             _ => self.fail(ctx, status, retry_after_ms(response)),
         }
@@ -292,11 +324,17 @@ impl TrunkRegistration {
         self.forget_challenges();
         (self.status, self.failures) = (RegistrationStatus::Registered, 0);
         let wait_ms = if half_ms == 0 { RETRY_MS } else { half_ms.max(REFRESH_MIN_MS) };
-        self.phase = Phase::Due { at_ms: ctx.now.steady_ms + wait_ms };
+        let (now_ms, granted) = (ctx.now.steady_ms, granted.unwrap_or(self.expires_s));
+        let asks_at_ms =
+            self.deference.as_mut().map(|one| one.on_registered(now_ms, granted, now_ms + wait_ms));
+        self.phase = Phase::Due { at_ms: asks_at_ms.unwrap_or(now_ms + wait_ms) };
     }
 
     /// Ends the attempt. After a timeout or 5xx, an address that has not failed yet is tried at once.
     fn fail(&mut self, ctx: &NodeContext<'_>, status: u16, retry_after_ms: Option<u64>) {
+        if self.is_asking() {
+            return self.on_answer(ctx, None);
+        }
         self.forget_challenges();
         if self.is_ending {
             self.phase = Phase::Over;

@@ -49,7 +49,8 @@ impl Carrier {
             "SIP/2.0 {status} X\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nTo: <sip:us@h>\r\n\
              From: <sip:us@h>;tag=1\r\nCall-ID: 1\r\nCSeq: {} REGISTER\r\n{}\r\n",
             request.cseq().number,
-            headers.replace("{contact}", request.header(Header::Contact).unwrap())
+            headers
+                .replace("{contact}", request.header(Header::Contact).unwrap_or("<sip:us@sip.example:5060>"))
         );
         let ctx = self.node.context(&self.state, self.now_ms);
         self.registration.on_response(&ctx, &Message::parse(text.into()).unwrap());
@@ -170,4 +171,31 @@ fn a_silent_proxy_is_replaced_by_its_backup_at_once() {
 fn the_domain_is_the_registrar_and_the_address_of_record() {
     let (request, _) = Carrier::new(&Trunk { domain: "c.example".into(), ..trunk() }).respond(200, "");
     assert_eq!((request.request_uri(), request.to().uri), ("sip:c.example", "sip:us@c.example"));
+}
+
+#[test]
+fn a_lone_node_registers_again_only_if_no_other_node_keeps_a_fresh_binding() {
+    const OWN: &str = "Contact: {contact};expires=270\r\n";
+    const LIVE: &str = "Contact: <sip:us@192.0.2.99>;expires=290\r\n";
+    const DEAD: &str = "Contact: <sip:us@192.0.2.99>;expires=250\r\n";
+    let constant = "Contact: {contact};expires=300, <sip:us@192.0.2.99>;expires=300\r\n";
+    // The responses to the queries, each with the seconds before that query. A REGISTER follows the last at once.
+    for queries in [
+        vec![(30, 200, LIVE.to_owned()), (20, 200, OWN.to_owned() + LIVE), (20, 200, DEAD.to_owned())],
+        vec![(30, 200, OWN.to_owned() + DEAD), (120, 200, OWN.to_owned())],
+        vec![(30, 200, constant.to_owned()), (120, 200, constant.to_owned())],
+        vec![(30, 400, String::new()), (120, 400, String::new())],
+        vec![(30, 200, String::new())],
+    ] {
+        let mut carrier = Carrier::new(&trunk());
+        carrier.registration.deference = Some(Deference::default());
+        carrier.respond(200, "Contact: {contact};expires=300\r\n");
+        for (after_s, status, headers) in &queries {
+            let (query, waited_s) = carrier.respond(*status, headers);
+            assert_eq!((query.header(Header::Contact), waited_s), (None, *after_s), "{queries:?}");
+            assert_eq!(carrier.registration.status(), RegistrationStatus::Registered);
+        }
+        let (request, waited_s) = carrier.respond(200, "");
+        assert!(request.header(Header::Contact).is_some() && waited_s == 0, "{queries:?}");
+    }
 }
