@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::{Command, Refusal};
 use tandem_transport::sip::SipTransport;
 use tokio::sync::watch;
@@ -36,6 +37,8 @@ impl ServiceAddresses {
 const ADDRESS_TIMEOUT: Duration = Duration::from_millis(300);
 /// The interval between checks for the address. It is short because the audio of calls waits for it.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
+/// An address that is missing for this long raises an alert. A cloud's command may take ten seconds.
+const MISSING_MAX: Duration = Duration::from_secs(15);
 /// The interval between checks whether `ServeSip` must be proposed.
 const ANNOUNCE_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -82,10 +85,29 @@ pub(crate) async fn wait_until_ready(service: &ServiceAddresses, address: IpAddr
     matches!(tokio::time::timeout(ADDRESS_TIMEOUT, appeared).await, Ok(Ok(_)))
 }
 
+/// `whole_at` is the last time at which no address was missing. Without a lease, the watchdog removes them on purpose.
+fn alert_if_missing(node: &LocalNode, service: &ServiceAddresses, whole_at: &mut Instant) {
+    let mut missing = service.wanted.borrow().clone();
+    missing.retain(|address| node.lease.holds() && !is_local(*address));
+    if missing.is_empty() {
+        *whole_at = Instant::now();
+    }
+    let name = node.cluster.node_name();
+    let alerts = missing.iter().filter(|_| whole_at.elapsed() >= MISSING_MAX).map(|address| {
+        let message = format!(
+            "Node {name} holds the service address {address}, which is on none of its interfaces. Its log says why; \
+             `tandem node drain {name}` moves the address."
+        );
+        Alert::critical(AlertKind::PublicAddressUnreachable, &address.to_string(), message)
+    });
+    node.cluster.alert_board().set("service addresses", alerts);
+}
+
 /// Announces once per lease that this node's sockets are open, which returns its own service addresses to it.
 pub(crate) async fn serve(node: Arc<LocalNode>, service: ServiceAddresses) {
-    let mut announced = None;
+    let (mut announced, mut whole_at) = (None, Instant::now());
     loop {
+        alert_if_missing(&node, &service, &mut whole_at);
         let epoch = node.cluster.lease().epoch().filter(|_| node.lease.holds());
         let epoch = epoch.map(|epoch| (epoch, may_hold(&node)));
         if let Some((node_epoch, may_hold)) = epoch.filter(|epoch| announced != Some(*epoch)) {

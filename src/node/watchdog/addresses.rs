@@ -245,7 +245,7 @@ impl Commands {
                 _ = superseded, if verb == "take" => return,
                 done = run(&path, verb, address) => done,
             };
-            if verb == "take" && done.is_err() {
+            if verb == "take" && (done.is_err() || !is_local(address)) {
                 failed
                     .lock()
                     .unwrap_or_else(PoisonError::into_inner)
@@ -255,12 +255,20 @@ impl Commands {
         }));
     }
 
+    /// Runs `take` again after a failure, or if the address has left the interface, as when the network is restarted.
     fn retry_take(&mut self, address: IpAddr) {
         let failed = self.failed.lock().unwrap_or_else(PoisonError::into_inner).get(&address).copied();
-        if failed.is_some_and(|(at, pause)| at.elapsed() >= pause) {
+        let has_left = || self.last.as_ref().is_none_or(JoinHandle::is_finished) && !is_local(address);
+        if failed.map_or_else(has_left, |(at, pause)| at.elapsed() >= pause) {
             self.begin("take", address);
         }
     }
+}
+
+fn is_local(address: IpAddr) -> bool {
+    // Any other error, such as a lack of file descriptors, says nothing about the address.
+    !std::net::UdpSocket::bind((address, 0))
+        .is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable)
 }
 
 async fn run(command: &Path, verb: &str, address: IpAddr) -> io::Result<()> {
@@ -296,13 +304,24 @@ mod tests {
     #[tokio::test]
     async fn only_a_failed_take_runs_again_and_only_after_a_pause() {
         let address = IpAddr::from([192, 0, 2, 11]);
-        assert!(after_take("true", address).await.failed.lock().unwrap().is_empty());
+        let mut commands = after_take("true", [127, 0, 0, 1].into()).await;
+        commands.retry_take([127, 0, 0, 1].into());
+        assert!(commands.last.is_none() && commands.failed.lock().unwrap().is_empty());
         let mut commands = after_take("false", address).await;
         let later = Instant::now() + Duration::from_secs(3600);
         assert!(commands.failed.lock().unwrap().insert(address, (later, COMMAND_RETRY)).is_some());
         commands.retry_take(address);
         assert!(commands.last.is_none());
         commands.failed.lock().unwrap().insert(address, (Instant::now() - COMMAND_RETRY, COMMAND_RETRY));
+        commands.retry_take(address);
+        assert!(commands.last.is_some());
+    }
+
+    #[tokio::test]
+    async fn an_address_that_is_not_on_an_interface_is_taken_again() {
+        let address = IpAddr::from([192, 0, 2, 11]);
+        let mut commands = after_take("true", address).await;
+        assert!(commands.failed.lock().unwrap().remove(&address).is_some(), "the next try has a pause");
         commands.retry_take(address);
         assert!(commands.last.is_some());
     }
