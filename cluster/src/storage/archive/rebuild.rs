@@ -211,6 +211,19 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn an_index_that_fails_a_query_is_rebuilt() {
+        let dir = tempfile::tempdir().unwrap();
+        filled(dir.path(), 10).await;
+        let store = open(dir.path());
+        let archive = store.reader();
+        let read = archive.shared.open_index().unwrap().read_damaged_page();
+        assert_eq!(read, Err(ArchiveError::Rebuilding { percent: 0 }));
+        let (reported, page) = wait_for_index(&archive);
+        assert!(reported > 0 && page.items[0].action == "action 9");
+        store.sync_handle().close().await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn an_index_ahead_of_its_records_stays_discarded_after_a_restart() {
         let dir = tempfile::tempdir().unwrap();
         filled(dir.path(), 10).await;

@@ -5,6 +5,7 @@
 
 use std::ops::Range;
 use std::path::Path;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tandem_state::ClusterTime;
@@ -21,6 +22,36 @@ use super::runs::number;
 pub(crate) struct SledIndex {
     db: sled::Db,
     bases: PerStream<Base>,
+    failure: Arc<ReadFailure>,
+}
+
+/// The first error of a read. sled checks a page only when it loads it, so a query can be the first to find damage.
+#[derive(Debug, Default)]
+struct ReadFailure(OnceLock<ArchiveError>);
+
+impl ReadFailure {
+    fn read<T>(&self, read: impl FnOnce() -> sled::Result<T>) -> Result<T, ArchiveError> {
+        catch_panic(read).map_err(|error| {
+            let _ = self.0.set(error);
+            ArchiveError::Rebuilding { percent: 0 }
+        })
+    }
+}
+
+struct RowIter(sled::Iter, Arc<ReadFailure>);
+
+impl Iterator for RowIter {
+    type Item = Result<Row, ArchiveError>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        self.1.read(|| self.0.next().transpose()).transpose()
+    }
+}
+
+impl DoubleEndedIterator for RowIter {
+    fn next_back(&mut self) -> Option<Self::Item> {
+        self.1.read(|| self.0.next_back().transpose()).transpose()
+    }
 }
 
 /// Where a stream's open period begins.
@@ -94,7 +125,7 @@ impl SledIndex {
             let row = catch_panic(|| db.get(keys::of_stream(b'B', stream)))?;
             *base = row.and_then(|value| Base::decode(&value)).unwrap_or_default();
         }
-        Ok(SledIndex { db, bases })
+        Ok(SledIndex { db, bases, failure: Arc::default() })
     }
 
     pub(super) fn flush(&self) -> Result<(), ArchiveError> {
@@ -140,7 +171,12 @@ impl SledIndex {
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Result<Option<sled::IVec>, ArchiveError> {
-        self.db.get(key).map_err(storage_error)
+        self.failure.read(|| self.db.get(key))
+    }
+
+    /// Set once a read has failed. The index must then be rebuilt.
+    pub(super) fn failure(&self) -> Option<&ArchiveError> {
+        self.failure.0.get()
     }
 
     /// Writes all rows or none.
@@ -154,7 +190,7 @@ impl SledIndex {
         &self,
         keys: Range<Vec<u8>>,
     ) -> impl DoubleEndedIterator<Item = Result<Row, ArchiveError>> + use<> {
-        self.db.range(keys).map(|row| row.map_err(storage_error))
+        RowIter(self.db.range(keys), Arc::clone(&self.failure))
     }
 
     /// The next sequence number of a stream.
@@ -201,7 +237,7 @@ impl SledIndex {
     }
 
     pub(super) fn get_u64(&self, key: &[u8]) -> Result<Option<u64>, ArchiveError> {
-        Ok(self.db.get(key).map_err(storage_error)?.and_then(|value| number(&value, 0)))
+        Ok(self.get(key)?.and_then(|value| number(&value, 0)))
     }
 }
 
@@ -216,4 +252,12 @@ pub(super) fn remove(path: &Path) -> std::io::Result<()> {
 
 fn storage_error(error: sled::Error) -> ArchiveError {
     ArchiveError::Storage(error.to_string())
+}
+
+#[cfg(test)]
+impl SledIndex {
+    /// A read that ends as sled's does at a damaged page.
+    pub(super) fn read_damaged_page(&self) -> Result<(), ArchiveError> {
+        self.failure.read(|| panic!("the checksum of a page does not match"))
+    }
 }

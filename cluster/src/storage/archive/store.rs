@@ -307,7 +307,7 @@ impl ArchiveShared {
 
     /// Where a new open index begins.
     pub(super) fn new_bases(&self) -> PerStream<Base> {
-        let (mut bases, open) = (bases(&self.periods, &self.gaps), self.open_index());
+        let (mut bases, open) = (bases(&self.periods, &self.gaps), self.open_index_as_it_is());
         // A missing period is built by itself, and does not burden the open index.
         for (stream, base) in STREAMS.into_iter().zip(&mut bases) {
             *base = base.max(open.as_ref().map(|open| open.base(stream)).unwrap_or_default());
@@ -315,7 +315,17 @@ impl ArchiveShared {
         bases
     }
 
+    /// The open index. One that a read has found damaged is rebuilt.
     pub(super) fn open_index(&self) -> Result<Arc<SledIndex>, ArchiveError> {
+        let index = self.open_index_as_it_is()?;
+        if index.failure().is_none() {
+            return Ok(index);
+        }
+        self.queue.run(Box::new(Writer::rebuild_failed_index)).map_err(|_| closed())?;
+        Err(ArchiveError::Rebuilding { percent: 0 })
+    }
+
+    pub(super) fn open_index_as_it_is(&self) -> Result<Arc<SledIndex>, ArchiveError> {
         match &*self.index.read().unwrap_or_else(PoisonError::into_inner) {
             IndexState::Ready(index) => Ok(Arc::clone(index)),
             IndexState::Rebuilding(percent) => Err(ArchiveError::Rebuilding { percent: *percent }),

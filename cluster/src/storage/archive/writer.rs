@@ -116,12 +116,22 @@ impl Writer {
         if self.rebuild.is_some() || records.is_empty() {
             return;
         }
-        let put = self.shared.open_index().and_then(|index| index.put(records));
-        if let Err(error) = put {
-            tracing::error!(%error, "the archive's index failed; rebuilding it in the background");
-            metrics::counter!("tandem_archive_index_lost_total").increment(1);
-            self.rebuild_index();
+        if let Err(error) = self.shared.open_index_as_it_is().and_then(|index| index.put(records)) {
+            self.rebuild_after(&error);
         }
+    }
+
+    pub(super) fn rebuild_failed_index(&mut self) {
+        if let Some(error) = self.shared.open_index_as_it_is().ok().and_then(|index| index.failure().cloned())
+        {
+            self.rebuild_after(&error);
+        }
+    }
+
+    fn rebuild_after(&mut self, error: &ArchiveError) {
+        tracing::error!(%error, "the archive's index failed; rebuilding it in the background");
+        metrics::counter!("tandem_archive_index_lost_total").increment(1);
+        self.rebuild_index();
     }
 
     /// Discards the index, and builds a new one in the background.
