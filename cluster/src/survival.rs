@@ -21,7 +21,7 @@ use tandem_state::{ClusterTime, Command, Incarnation, NodeId, State};
 use tokio::sync::broadcast;
 
 use self::file::JournalFile;
-pub(crate) use self::file::{exists as has_journal, read as read_journal};
+pub(crate) use self::file::{exists as has_journal, is_damaged as has_damaged_journal, read as read_journal};
 pub(crate) use self::reports::run as report;
 use crate::cluster::{Cluster, Committed};
 use crate::feed::FeedItem;
@@ -85,6 +85,12 @@ impl Survival {
         node: NodeId,
         incarnation: Incarnation,
     ) -> Result<Survival, SegmentError> {
+        if file::is_damaged(data) {
+            tracing::error!(
+                alert = "money_at_risk",
+                "the journal of survival mode is damaged; some of its calls get no CDR"
+            );
+        }
         let survivor = Survivor::new(node, incarnation, file::read(data)?);
         Ok(Survival {
             machine: Mutex::new(Machine { survivor, unwritten: Vec::new() }),

@@ -125,6 +125,9 @@ impl Salvaged {
             Ok(journal) => self.journal = journal.ended().collect(),
             Err(error) => self.damaged.push(format!("the calls of survival mode: {error}")),
         }
+        if crate::survival::has_damaged_journal(&directory.path) {
+            self.damaged.push("some calls of survival mode".to_owned());
+        }
         self.journal.retain(|call| call.cdrs.iter().any(|cdr| !archived.contains(&cdr.call)));
         self
     }

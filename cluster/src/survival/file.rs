@@ -18,13 +18,27 @@ pub(crate) fn exists(data: &Path) -> bool {
     data.join(FILE).exists()
 }
 
-/// Reads the journal of a node that does not run. A record that a crash has torn is left out.
+fn bytes_in(path: &Path) -> Result<Vec<u8>, SegmentError> {
+    match std::fs::read(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        read => read.map_err(|error| SegmentError::io(path, error)),
+    }
+}
+
+/// Whether an intact record follows one that is not. A crash tears only the last.
+pub(crate) fn is_damaged(data: &Path) -> bool {
+    let bytes = bytes_in(&data.join(FILE)).unwrap_or_default();
+    let mut rest = bytes.as_slice();
+    while let Ok(frame) = frame::read(rest) {
+        rest = rest.get(frame.size..).unwrap_or_default();
+    }
+    frame::intact(rest).next().is_some()
+}
+
+/// Reads the journal of a node that does not run. A record that is torn or damaged is left out.
 pub(crate) fn read(data: &Path) -> Result<Journal, SegmentError> {
     let path = data.join(FILE);
-    let bytes = match std::fs::read(&path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
-        read => read.map_err(|error| SegmentError::io(&path, error))?,
-    };
+    let bytes = bytes_in(&path)?;
     let entries = frame::intact(&bytes).filter_map(|frame| frame.payload).map(read_stored::<JournalEntry>);
     let entries = entries.collect::<Result<Vec<_>, _>>();
     entries.map(Journal::recover).map_err(|error| SegmentError::unreadable(&path, 0, &error))
@@ -104,5 +118,18 @@ mod tests {
         assert!(!file.needs_rewrite(3) && JournalFile::of(data).needs_rewrite(2));
         file.replace(&[]).unwrap();
         assert!(!path.exists() && read(data).unwrap().calls() == 0);
+    }
+
+    #[test]
+    fn damage_is_told_from_a_torn_end() {
+        let (folder, mut bytes) = (tempfile::tempdir().unwrap(), Vec::new());
+        (0..2).for_each(|_| frame::put_record(&mut bytes, 0, 0, b"a call"));
+        let is_damaged_with = |bytes: &[u8]| {
+            std::fs::write(folder.path().join(FILE), bytes).unwrap();
+            is_damaged(folder.path())
+        };
+        assert!((0..=bytes.len()).all(|len| !is_damaged_with(&bytes[..len])));
+        bytes[30] ^= 1;
+        assert!(is_damaged_with(&bytes));
     }
 }
