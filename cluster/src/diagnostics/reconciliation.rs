@@ -46,6 +46,7 @@ pub(crate) async fn reconcile_continuously(node: Arc<Node>) {
     else {
         return;
     };
+    let mut is_resumed = reconciler.saved != [0; 3];
     loop {
         let data = node.data.clone();
         let (archive, view, started) = (node.archive.clone(), node.shared.view.load_full(), Instant::now());
@@ -61,6 +62,11 @@ pub(crate) async fn reconcile_continuously(node: Arc<Node>) {
         node.reconciliation.note_failure(found.as_ref().err());
         let pause = match found {
             Ok(None) => (started.elapsed() * IDLE_FACTOR).max(READ_DELAY),
+            // The checkpoint has no checksum, and may be what is wrong.
+            Ok(Some(mismatches)) if !mismatches.is_empty() && is_resumed => {
+                (reconciler, is_resumed) = (Reconciler::default(), false);
+                READ_DELAY
+            }
             Ok(Some(mismatches)) => {
                 node.reconciliation.publish(mismatches);
                 INTERVAL
