@@ -4,6 +4,7 @@
 mod board;
 mod from_state;
 mod members;
+pub(crate) mod memory;
 pub(crate) mod own;
 mod sent;
 

@@ -183,3 +183,28 @@ async fn the_scrub_repairs_the_archive_and_reports_a_file_that_all_nodes_have_lo
     until_warned_of(world.node(1), 0).await;
     world.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_restart_forgets_no_incident_no_sent_alert_and_no_emergency_call() {
+    use tandem_state::alerts::{Alert, AlertKind};
+    let mut world = World::one().await;
+    let (node, alert) =
+        (world.node(0).clone(), Alert::warning(AlertKind::CallsLost, "n1", "Calls were lost."));
+    let call = tandem_state::emergency::EmergencyCall { id: tandem_state::CallId(7), ..Default::default() };
+    node.alert_board().happened(alert.clone(), node.now());
+    node.emergency_outbox().report(call.clone());
+    node.alert_board().sent().note("pager", &alert, true);
+    drop(node);
+    let is_stored = |world: &World| {
+        std::fs::read(world.data(0).join("alerts"))
+            .is_ok_and(|bytes| bytes.windows(5).any(|five| five == b"pager"))
+    };
+    world.until("the file is written", is_stored).await;
+    world.kill(0).await;
+    world.restart(0).await;
+    let node = world.node(0);
+    assert!(node.status().await.alerts.iter().any(|listed| listed.message == alert.message));
+    assert_eq!(Vec::from_iter(node.alert_board().sent().open("pager").into_values()), [alert]);
+    assert_eq!(node.unreported_emergency_calls(), [call]);
+    world.stop().await;
+}

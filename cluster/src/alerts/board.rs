@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tandem_encoding::Record;
+use tandem_state::alerts::log::AlertRecord;
 use tandem_state::alerts::{Alert, AlertKey, AlertKind, AlertSeverity};
 use tandem_state::{Cause, ClusterTime, Event, EventKind, State, TenantId};
 
@@ -19,6 +20,7 @@ const REPORTED_MAX: usize = 50;
 pub struct AlertBoard {
     raised: Mutex<Raised>,
     sent: SentAlerts,
+    unwritten: Mutex<BTreeMap<AlertKey, AlertRecord>>,
 }
 
 #[derive(Debug, Default)]
@@ -55,6 +57,23 @@ impl AlertBoard {
     /// The alerts that any node has sent to operators.
     pub fn sent(&self) -> &SentAlerts {
         &self.sent
+    }
+
+    /// The alerts that wait for a quorum to enter the history.
+    pub fn unwritten(&self) -> MutexGuard<'_, BTreeMap<AlertKey, AlertRecord>> {
+        self.unwritten.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The incidents that the Raft log does not bring back after a restart.
+    pub(super) fn own_incidents(&self) -> Vec<PeerAlert> {
+        let raised = self.raised();
+        let own = raised.incidents.values().filter(|incident| !incident.is_replicated);
+        own.map(|incident| PeerAlert { last: Some(incident.last), ..incident.alert.clone().into() }).collect()
+    }
+
+    /// Takes back one of those. Cluster time is not known yet, so the next listing drops one that has ended.
+    pub(super) fn recall(&self, stored: &PeerAlert) {
+        stored.to_alert().zip(stored.last).into_iter().for_each(|(alert, last)| self.add(alert, last, false));
     }
 
     /// Replaces the conditions that one check has found.

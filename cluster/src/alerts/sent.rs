@@ -107,6 +107,19 @@ impl SentAlerts {
 
     /// The first rows that this node has stored after the sequence number `after`.
     pub(crate) fn page(&self, after: u64) -> Vec<PeerRow> {
+        self.first_rows(after, PAGE_MAX)
+    }
+
+    pub(super) fn all(&self) -> Vec<PeerRow> {
+        self.first_rows(0, usize::MAX)
+    }
+
+    /// Changes with every row.
+    pub(super) fn version(&self) -> u64 {
+        self.rows().last_sequence
+    }
+
+    fn first_rows(&self, after: u64, limit: usize) -> Vec<PeerRow> {
         let rows = self.rows();
         // This node has restarted with a clock that is behind.
         let after = if after > rows.last_sequence { 0 } else { after };
@@ -120,14 +133,14 @@ impl SentAlerts {
             sent_ms: row.sent_ms,
             sequence: row.sequence,
         };
-        new.into_iter().take(PAGE_MAX).map(for_peer).collect()
+        new.into_iter().take(limit).map(for_peer).collect()
     }
 
     fn fetched(&self, peer: NodeId) -> u64 {
         self.rows().fetched.get(&peer).copied().unwrap_or(0)
     }
 
-    fn merge(&self, peer: NodeId, page: Vec<PeerRow>) {
+    pub(super) fn merge(&self, peer: NodeId, page: Vec<PeerRow>) {
         let mut rows = self.rows();
         for PeerRow { recipient, alert, is_open, sent_ms, sequence } in page {
             rows.fetched.insert(peer, sequence);

@@ -196,6 +196,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         identity,
     });
     node.archive.set_lost(&node.notes.get().lost_records);
+    crate::alerts::memory::recall(&node);
     ca_replacement::warn_if_incomplete(&node);
     let (archive, log) = (stores.archive.sync_handle(), stores.log.clone());
     let refused = RefusedEntries::load(data)?;
@@ -237,6 +238,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "state-hashes", comparison::judge_hashes);
     tasks::restarted(&node, "fitness", crate::fitness::run);
     tasks::restarted(&node, "survival-reports", crate::survival::report);
+    tasks::restarted(&node, "alert-memory", crate::alerts::memory::keep);
     tasks::restarted(&node, "scrub", crate::scrub::run);
     tasks::restarted(&node, "node-certificate", renewal::renew_periodically);
     tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);

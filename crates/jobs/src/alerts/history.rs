@@ -1,7 +1,7 @@
-//! Writes the operators' alerts into the Raft log as they begin and end. Those of a time without a quorum wait in memory.
+//! Writes the operators' alerts into the Raft log as they begin and end. Those of a time without a quorum wait at the node.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use tandem_integrations::RemoteError;
@@ -19,17 +19,16 @@ const REPORTED_MAX: usize = 100;
 
 pub(crate) struct History {
     alerting: Arc<Alerting>,
-    unwritten: Mutex<BTreeMap<AlertKey, AlertRecord>>,
     started: Instant,
 }
 
 impl History {
     pub(crate) fn new(alerting: Arc<Alerting>) -> History {
-        History { alerting, unwritten: Mutex::default(), started: Instant::now() }
+        History { alerting, started: Instant::now() }
     }
 
     fn unwritten(&self) -> MutexGuard<'_, BTreeMap<AlertKey, AlertRecord>> {
-        self.unwritten.lock().unwrap_or_else(PoisonError::into_inner)
+        self.alerting.egress.cluster().alert_board().unwritten()
     }
 
     /// Notes the alerts that the history lacks, and returns the records whose alerts have ended.
@@ -54,8 +53,8 @@ impl History {
         open.into_iter().filter(|(_, alert)| changes.cleared.contains(alert)).map(|(id, _)| id).collect()
     }
 
-    /// Nodes that restart together forget what they have sent. The history still has the alerts from before, so that the
-    /// recipients learn of their end.
+    /// Release 1.0 does not store what it has sent, and a restore loses that. The history still has those alerts, so that
+    /// the recipients learn of their end.
     fn recall_sent(&self, ended: &[u64]) {
         let cluster = self.alerting.egress.cluster();
         let (view, now) = (cluster.view(), cluster.now());
