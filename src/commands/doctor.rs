@@ -30,6 +30,8 @@ pub(super) async fn run(client: Client, format: Format) -> anyhow::Result<()> {
 
 const PATH: &str = "/v1/cluster/checkup";
 const FAILURE: &str = "failure";
+/// The check of a node whose report could not be fetched.
+const UNANSWERED: &str = "API";
 
 async fn query_node(client: &Client, other: &PeerView) -> DoctorView {
     let result = match client.at(&other.api) {
@@ -52,7 +54,7 @@ fn unanswered(what: String) -> FindingView {
         }
         false => "is the node running? `tandem cluster status` shows how its peers see it",
     };
-    FindingView { check: "API".into(), level: FAILURE.into(), what, todo: todo.into() }
+    FindingView { check: UNANSWERED.into(), level: FAILURE.into(), what, todo: todo.into() }
 }
 
 /// Lists the findings that are the same by `is_same` once, with the nodes that report them: first those of one node,
@@ -74,8 +76,11 @@ fn merged(
     let is_alert = |one: &FindingView| AlertKind::named(&one.check).is_some();
     groups.iter_mut().for_each(|(nodes, _)| nodes.dedup());
     groups.sort_by_key(|(nodes, one)| (is_alert(one), nodes.len() > 1));
+    let answered =
+        reports.iter().filter(|report| report.findings.iter().all(|one| one.check != UNANSWERED)).count();
     let named = groups.into_iter().map(|(nodes, one)| match nodes.len() {
-        _ if is_alert(one) => ("cluster".to_owned(), one),
+        // A node that is cut off has alerts that are not the cluster's.
+        count if is_alert(one) && count * 2 > answered => ("cluster".to_owned(), one),
         count if count > 1 && count == reports.len() => ("all nodes".to_owned(), one),
         _ => (nodes.join(","), one),
     });
@@ -163,6 +168,15 @@ all nodes, versions: fix it
 n1,n2, clock: fix it
 ";
         assert_eq!(format_reports(&reports), golden);
+    }
+
+    #[test]
+    fn an_alert_that_only_one_node_has_is_that_nodes_view() {
+        let report = |node: &str, findings| DoctorView { node: node.into(), findings, others: Vec::new() };
+        let down = || vec![warning("node_down", "Node n2 is down.")];
+        let labels = |reports: &[DoctorView]| distinct(reports).pop().unwrap().0;
+        assert_eq!(labels(&[report("n1", down()), report("n2", Vec::new()), report("n3", Vec::new())]), "n1");
+        assert_eq!(labels(&[report("n1", down()), report("n2", vec![unanswered(String::new())])]), "cluster");
     }
 
     #[test]

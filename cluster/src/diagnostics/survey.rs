@@ -106,6 +106,8 @@ impl Node {
         let has_joined = |pong: &Pong| pong.non_voting && (lease_ms > 0 || has_renewed);
         let state = match (lease_ms > 0, votes) {
             (_, false) if pong.as_ref().is_some_and(|pong| !has_joined(pong)) => MemberState::Joining,
+            // This node cannot reach the leader, and lags. The leases of the others show that the leader works.
+            (false, true) if pong.is_none() && leadership.leader == Some(id) => MemberState::Up,
             (true, _) if view.nodes.records().get(&id).is_some_and(|record| record.draining) => {
                 MemberState::Draining
             }
