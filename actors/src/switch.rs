@@ -69,6 +69,9 @@ impl Switch {
         if !self.handles.client.node.lease.holds() && !self.handles.client.node.cluster.is_surviving() {
             return Err("the node holds no lease: it cannot reach a quorum, or was declared down".to_owned());
         }
+        if !self.handles.client.node.lease.holds() && self.handles.client.node.cluster.is_journal_failing() {
+            return Err("the node has no quorum, and its disk takes no writes".to_owned());
+        }
         Ok(())
     }
 

@@ -18,6 +18,7 @@ pub(crate) use self::from_state::StateAlerts;
 pub(crate) use self::own::check_own;
 pub use self::sent::SentAlerts;
 use crate::diagnostics::status::Status;
+use crate::leadership::clock::wall_ms;
 use crate::node::Node;
 
 /// All alerts. `reported` are those that the nodes have raised themselves.
@@ -25,6 +26,15 @@ pub(crate) async fn all(node: &Node, status: &Status, reported: Vec<Alert>) -> V
     let of_state = node.shared.state_alerts.of(node.shared.view.load_full()).await;
     let view = node.shared.view.load();
     let mut all = members::of_members(&view, status, &node.record.name);
+    if !status.quorum {
+        let failing = status.nodes.iter().find_map(|peer| Some((&peer.name, node.peers.tls_error(peer.id)?)));
+        for (alert, (peer, why)) in
+            all.iter_mut().filter(|alert| alert.kind == AlertKind::NoQuorum).zip(failing)
+        {
+            alert.message += &format!(" TLS with {peer} fails: {why}.");
+        }
+        all.extend(members::clock_before_log(&node.record.name, view.time.0, wall_ms()));
+    }
     all.extend(of_state);
     node.shared.results.explain(&view, &mut all);
     all.extend(node.shared.results.alerts(&view, node.shared.now()));

@@ -159,8 +159,9 @@ impl Node {
         if node == self.id() {
             return Some(self.pong());
         }
-        let answer = self.peers.call(node, Method::Ping, Bytes::new(), PING_TIMEOUT).await.ok()?;
-        let pong: Pong = read_message(&answer).ok()?;
+        let answer = self.peers.call(node, Method::Ping, Bytes::new(), PING_TIMEOUT).await;
+        self.peers.note_ping(node, answer.as_ref().err());
+        let pong: Pong = read_message(&answer.ok()?).ok()?;
         pong.timestamp.into_iter().for_each(|timestamp| self.shared.compare_timestamp(timestamp));
         let _ = self.notes.change(|notes| notes.merge(&pong.notes));
         Some(pong)

@@ -205,6 +205,9 @@ impl Node {
         let alert = || {
             let own = self.shared.view.load().nodes.records().get(&self.id()).map(|own| own.incarnation);
             let refused = match own == Some(self.record.incarnation) {
+                _ if self.survival.machine().survivor.is_disk_failing() => {
+                    "all but emergency calls, because its disk takes no writes"
+                }
                 true => "international calls",
                 false => "all charged calls, because it has restarted and cannot trust its allowances",
             };
@@ -232,6 +235,11 @@ impl Cluster {
         self.node().survival.has_copy.load(Ordering::Relaxed)
     }
 
+    /// Whether the last write of the journal has failed. Survival mode then takes only emergency calls.
+    pub fn is_journal_failing(&self) -> bool {
+        self.node().survival.machine().survivor.is_disk_failing()
+    }
+
     /// Whether this node has made calls alone whose CDRs the log lacks.
     pub fn has_unbooked_calls(&self) -> bool {
         let status = self.node().survival_status();
@@ -252,7 +260,9 @@ impl Cluster {
                 || node.refusals.is_refused(),
         };
         node.change_copy(|survivor, log, now| survivor.observe(log, now, situation, peers.audible));
-        if self.has_lone_state() && node.survival.apply(&Command::Tick).1 {
+        // No call is taken while the disk fails, so nothing else would find that it works again.
+        let needs_write = self.has_lone_state() && node.survival.apply(&Command::Tick).1;
+        if needs_write || (self.is_journal_failing() && node.survival.file.try_lock().is_ok()) {
             // A slow disk must not look like a pause of the node.
             let node = Arc::clone(node);
             tokio::spawn(async move { node.write_journal().await });

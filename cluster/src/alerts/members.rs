@@ -19,7 +19,10 @@ pub(super) fn of_members(view: &State, status: &Status, own_name: &str) -> Vec<A
         let survives = status.nodes.iter().any(|node| node.name == own_name && node.survival);
         let calls = if survives { "" } else { ", and new calls except emergency calls" };
         let message = format!("Node {own_name} reaches no quorum. It refuses changes{calls}.");
-        alerts.push(Alert::critical(AlertKind::NoQuorum, "cluster", message));
+        // A node that is still fetching the state knows nothing of the cluster's health.
+        let is_joining =
+            status.nodes.iter().any(|node| node.name == own_name && node.state == MemberState::Joining);
+        alerts.extend((!is_joining).then(|| Alert::critical(AlertKind::NoQuorum, "cluster", message)));
     } else if !status.nodes.iter().any(is_ready) {
         let message = "Every full node is down or draining, so no node accepts calls or registrations.";
         alerts.push(Alert::critical(AlertKind::NoNodeReady, "cluster", message));
@@ -107,6 +110,14 @@ fn of_clocks(mut clocks: Vec<(&str, i64)>) -> Vec<Alert> {
     odd.chain(all).collect()
 }
 
+/// Without a quorum, only the time of the last log entry can show that a clock is wrong.
+pub(super) fn clock_before_log(name: &str, logged_ms: u64, wall_ms: u64) -> Option<Alert> {
+    let behind_ms = Some(logged_ms.saturating_sub(wall_ms)).filter(|ms| *ms > CRITICAL_SKEW_MS)?;
+    let message =
+        format!("The clock of node {name} is {} before its last log entry. Correct it.", span(behind_ms));
+    Some(Alert::critical(AlertKind::ClockSkew, name, message))
+}
+
 fn unconfirmed_downtime(view: &State) -> Option<Alert> {
     let skipped_ms = Some(view.clock.unconfirmed_ms()).filter(|ms| *ms > 0)?;
     let message = format!(
@@ -132,5 +143,12 @@ mod tests {
         assert_eq!(named([600_000, 600_000, 20]), ["n1", "n2"]);
         assert_eq!(named([600_000; 3]), ["cluster"]);
         assert_eq!(named([600_000, 600_000, 9_000]), ["w1", "cluster"]);
+    }
+
+    #[test]
+    fn a_clock_that_is_before_the_last_log_entry_is_wrong() {
+        let kinds = [0, 999_000, 5_000_000]
+            .map(|wall_ms| clock_before_log("n1", 1_000_000, wall_ms).map(|one| one.kind));
+        assert_eq!(kinds, [Some(AlertKind::ClockSkew), None, None]);
     }
 }

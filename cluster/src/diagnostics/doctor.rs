@@ -108,7 +108,11 @@ impl Node {
         let (leader, nodes) = (status.leader.as_deref(), peers.len() + 1);
         let mut found = vec![quorum(status.quorum, leader, status.survives.any_one_node, nodes)];
         found.extend(sites::findings(&status));
-        found.extend(answers.iter().map(|(peer, answer)| reachability(peer, answer.as_ref())));
+        found.extend(
+            answers
+                .iter()
+                .map(|(peer, answer)| reachability(peer, answer.as_ref(), self.peers.tls_error(peer.id))),
+        );
         let is_in_step = self.shared.now().0.abs_diff(wall_ms()) <= CLOCK_BAD_MS;
         found.push(clock(&clock_offsets(&answers), is_in_step));
         found.push(cluster_time(self.shared.now().0, wall_ms(), status.quorum));
@@ -261,14 +265,20 @@ fn lost_records(lost: &[crate::archive::LostRecords]) -> Option<Finding> {
         .then(|| Finding::ok("lost history", format!("a recovery has given up {}{more}", named.join(", "))))
 }
 
-fn reachability(peer: &NodeRecord, answer: Option<&PeerProbe>) -> Finding {
+fn reachability(peer: &NodeRecord, answer: Option<&PeerProbe>, tls_error: Option<String>) -> Finding {
     let check = format!("port to {}", peer.name);
-    match answer {
-        Some(answer) => Finding::ok(
+    match (answer, tls_error) {
+        (Some(answer), _) => Finding::ok(
             &check,
             format!("{} answers in {:.1} ms", peer.cluster_address, answer.rtt.as_secs_f64() * 1e3),
         ),
-        None => Finding::bad(
+        (None, Some(why)) => Finding::bad(
+            &check,
+            Level::Failure,
+            format!("TLS with {} fails: {why}", peer.cluster_address),
+            "check the clocks of both machines, and that the address is this node's",
+        ),
+        (None, None) => Finding::bad(
             &check,
             Level::Failure,
             format!("{} does not answer", peer.cluster_address),

@@ -28,6 +28,8 @@ pub(crate) struct Peers {
     addresses: Arc<Addresses>,
     lanes: Mutex<HashMap<(NodeId, Lane), mpsc::Sender<Outgoing>>>,
     stop: watch::Receiver<bool>,
+    /// The peers whose last ping has failed for a certificate.
+    tls_errors: Mutex<BTreeMap<NodeId, String>>,
 }
 
 /// The identity and credentials with which this node connects to peers.
@@ -75,7 +77,22 @@ const DRAIN_TIMEOUT: Duration = Duration::from_millis(200);
 
 impl Peers {
     pub(crate) fn new(connector: Connector, stop: watch::Receiver<bool>) -> Peers {
-        Peers { connector: Arc::new(connector), addresses: Arc::default(), lanes: Mutex::default(), stop }
+        let (addresses, lanes, tls_errors) = Default::default();
+        Peers { connector: Arc::new(connector), addresses, lanes, stop, tls_errors }
+    }
+
+    pub(crate) fn note_ping(&self, node: NodeId, error: Option<&PeerError>) {
+        let mut errors = self.tls_errors.lock().unwrap_or_else(PoisonError::into_inner);
+        match error {
+            Some(PeerError::Unreachable(why)) if why.contains("certificate") => {
+                errors.insert(node, why.clone())
+            }
+            _ => errors.remove(&node),
+        };
+    }
+
+    pub(crate) fn tls_error(&self, node: NodeId) -> Option<String> {
+        self.tls_errors.lock().unwrap_or_else(PoisonError::into_inner).get(&node).cloned()
     }
 
     /// The identity that this node presents in handshakes.

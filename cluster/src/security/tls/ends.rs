@@ -164,6 +164,9 @@ pub(crate) fn explain(error: &io::Error) -> String {
         Error::InvalidCertificate(Invalid::Expired | Invalid::ExpiredContext { .. }) => {
             "its certificate has expired, or this machine's clock is wrong"
         }
+        Error::InvalidCertificate(Invalid::NotValidYet | Invalid::NotValidYetContext { .. }) => {
+            "its certificate is not valid yet: this machine's clock is behind"
+        }
         Error::InvalidCertificate(Invalid::NotValidForName | Invalid::NotValidForNameContext { .. }) => {
             "its certificate belongs to another node"
         }

@@ -94,6 +94,10 @@ impl Survivor {
         self.is_disk_failing = is_failing;
     }
 
+    pub fn is_disk_failing(&self) -> bool {
+        self.is_disk_failing
+    }
+
     /// Begins or ends the mode. Returns whether the copy was made, replaced or dropped.
     pub fn observe(
         &mut self,
