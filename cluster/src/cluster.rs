@@ -33,6 +33,7 @@ use crate::membership::member::MemberRequest;
 use crate::node::Node;
 use crate::recovery::backup::{BackupError, BackupHead, MissingFiles};
 use crate::rpc::Method;
+use crate::rpc::handshake::HandshakeError;
 use crate::rpc::peer::{PeerError, PeerHandler};
 use crate::storage::archive::Archive;
 use crate::storage::files::has_free_space;
@@ -523,15 +524,24 @@ impl Cluster {
     }
 
     /// Connects to these nodes, by name, at other addresses than the state has. Each then announces its address.
-    pub fn set_peer_addresses(&self, addresses: &[(String, std::net::SocketAddr)]) -> Result<(), String> {
+    pub async fn set_peer_addresses(
+        &self,
+        addresses: &[(String, std::net::SocketAddr)],
+    ) -> Result<(), String> {
         let view = self.view();
         let find = |(name, address): &(String, _)| {
             let record = view.nodes.records().values().find(|record| record.name == *name);
             record.map(|record| (record.id, *address)).ok_or_else(|| format!("no node is named {name}"))
         };
-        for (id, address) in
-            addresses.iter().map(find).collect::<Result<Vec<(_, std::net::SocketAddr)>, _>>()?
-        {
+        let found = addresses.iter().map(find).collect::<Result<Vec<(_, std::net::SocketAddr)>, _>>()?;
+        for (id, address) in &found {
+            // An address that does not answer may be of a node that has yet to start.
+            let probed = self.node().peers.probe(*id, &address.to_string()).await;
+            if let Some(error) = probed.err().filter(HandshakeError::is_other_node) {
+                return Err(format!("{address} is not node {}: {error}", view.nodes.node_name(*id)));
+            }
+        }
+        for (id, address) in found {
             self.node().peers.set_address(id, &address.to_string());
         }
         Ok(())

@@ -486,3 +486,15 @@ async fn the_ca_is_replaced_on_full_nodes_and_a_witness_and_the_old_one_is_refus
     }
     world.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn swapped_peer_addresses_are_refused() {
+    let world = World::three().await;
+    let with = |n2: usize, n3: usize| {
+        [("n2".to_owned(), world.node(n2).address()), ("n3".to_owned(), world.node(n3).address())]
+    };
+    let refusal = world.node(0).set_peer_addresses(&with(2, 1)).await.unwrap_err();
+    assert!(refusal.contains("is not node n2"), "{refusal}");
+    world.node(0).set_peer_addresses(&with(1, 2)).await.unwrap();
+    world.stop().await;
+}

@@ -82,7 +82,7 @@ async fn answer(cluster: &Cluster, path: &Path) -> std::io::Result<()> {
     tokio::fs::remove_file(path).await?;
     let response = match serde_json::from_slice(&text) {
         Ok(Request::Token { id, sha256 }) => commit_token(cluster, id, sha256).await,
-        Ok(Request::PeerAddresses(addresses)) => cluster.set_peer_addresses(&addresses),
+        Ok(Request::PeerAddresses(addresses)) => cluster.set_peer_addresses(&addresses).await,
         Err(error) => Err(format!("the node does not know this request: {error}")),
     };
     tokio::fs::write(path.with_extension("response"), serde_json::to_vec(&response)?).await

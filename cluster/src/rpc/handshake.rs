@@ -325,6 +325,20 @@ pub(crate) enum HandshakeError {
     Refusing(Refused),
 }
 
+impl HandshakeError {
+    /// Whether the server is another node than the wanted one.
+    pub(crate) fn is_other_node(&self) -> bool {
+        match self {
+            HandshakeError::Io(error) => {
+                crate::security::tls::explain(error).contains("belongs to another node")
+            }
+            HandshakeError::Refused(why) | HandshakeError::Refusing(why) => {
+                matches!(why, Refused::Node { .. })
+            }
+        }
+    }
+}
+
 /// The admission checks that the server's handshake delegates to its node.
 pub(crate) trait Admission: Send + Sync {
     /// This node's cluster, ID and process.
