@@ -16,7 +16,7 @@ use crate::config::{Kind, Resources};
 use crate::cursors::legacy::SeparateCursors;
 use crate::ids::*;
 use crate::outbox::legacy::SeparateTasks;
-use crate::tables::{State, Table};
+use crate::tables::{State, TABLE_NUMBERS, Table};
 
 pub use format0::Format0Tables;
 
@@ -79,7 +79,7 @@ const FIRST_TABLES: [u64; 53] = [
 ];
 
 /// A resource table's number is this offset plus the number of its resource type.
-const RESOURCES: u64 = 100;
+const RESOURCES: u64 = *TABLE_NUMBERS.end();
 
 fn write_resources(of: &Resources, to: &mut RowWriter<'_>) -> std::io::Result<()> {
     for &kind in Kind::ALL {

@@ -12,8 +12,10 @@ mod subject;
 #[cfg(test)]
 mod tests;
 mod text_key;
+#[cfg(test)]
+pub(crate) mod used_tenant;
 
-use std::ops::Deref;
+use std::ops::{Deref, RangeInclusive};
 
 use crate::config::Common;
 
@@ -28,6 +30,9 @@ pub use text_key::TextKey;
 pub const FIRST_APPLY_VERSION: u16 = 1;
 /// The newest state machine version of this release. `#[n(…, since = …)]` marks the additions of each version.
 pub const NEWEST_APPLY_VERSION: u16 = 7;
+
+/// The possible numbers of the subjects' stored tables. In a snapshot, the numbers of the resource types follow.
+pub(crate) const TABLE_NUMBERS: RangeInclusive<u64> = 1..=100;
 
 macro_rules! subjects {
     ($($field:ident: $subject:ty,)*) => {

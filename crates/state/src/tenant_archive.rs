@@ -4,7 +4,9 @@
 //! tenant does not exist yet. `install` then creates it atomically. The file and its encryption are in `cluster`.
 
 mod install;
+mod legacy;
 mod receive;
+mod section;
 mod selection;
 #[cfg(test)]
 mod tests;
@@ -26,7 +28,10 @@ use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_table
 
 pub use receive::DryRun;
 pub(crate) use receive::{apply, install, tick};
+pub use section::Section;
 pub(crate) use selection::holder;
+#[cfg(test)]
+pub(crate) use selection::tables;
 pub use selection::{Selection, members, unfinished};
 pub(crate) use translation::IMPORTED;
 pub use translation::Translation;
@@ -34,18 +39,11 @@ pub use translation::Translation;
 /// The streams whose records travel. Events and audit records stay.
 pub const STREAMS: [Stream; 4] = [Stream::Ledger, Stream::Cdrs, Stream::Chat, Stream::Queues];
 
-/// A table's number, and an encoded key and value of it.
-pub type Row = (u64, Vec<u8>);
-/// The table of a [`Row`] that is a resource with its owner. Lower numbers are those of the subjects' tables.
-const RESOURCES: u64 = 100;
-/// Like [`RESOURCES`], for call recordings and older messages. There can be too many for one log entry, so they follow
-/// their tenant.
-const RECORDINGS: u64 = 101;
-/// The pending rows that keep a file on the nodes. They sort last.
-const FILES: u64 = 102;
+/// An encoded key and value, in its section.
+pub type Row = (Section, Vec<u8>);
 
-/// The import, the row's table, and the SHA-256 of the row or file.
-type PendingKey = (u64, u64, [u8; 32]);
+/// The import, the row's section, and the SHA-256 of the row or file.
+type PendingKey = (u64, Section, [u8; 32]);
 
 subject_tables! {
     /// The replicated tables of imports of tenant archives.
@@ -260,22 +258,27 @@ impl Imports {
 
     /// Whether an import keeps this file already.
     pub fn has_file(&self, archive: ArchiveId, file: FileHash) -> bool {
-        self.latest(archive).is_some_and(|(id, _)| self.pending.contains_key(&(id, FILES, file.0)))
+        self.latest(archive).is_some_and(|(id, _)| self.pending.contains_key(&(id, Section::FILES, file.0)))
     }
 
     /// The files of all imports.
     pub(crate) fn files(&self) -> impl Iterator<Item = FileHash> {
-        self.pending.keys().filter(|(_, table, _)| *table == FILES).map(|(_, _, hash)| FileHash(*hash))
+        self.pending.keys().filter(|key| key.1 == Section::FILES).map(|(_, _, hash)| FileHash(*hash))
     }
 
-    fn rows(&self, id: u64, tables: RangeInclusive<u64>) -> impl Iterator<Item = (&PendingKey, &Arc<[u8]>)> {
+    fn rows(
+        &self,
+        id: u64,
+        sections: RangeInclusive<Section>,
+    ) -> impl Iterator<Item = (&PendingKey, &Arc<[u8]>)> {
         let (first, last): (PendingKey, PendingKey) =
-            ((id, *tables.start(), [0; 32]), (id, *tables.end(), [0xff; 32]));
+            ((id, *sections.start(), [0; 32]), (id, *sections.end(), [0xff; 32]));
         self.pending.range(first..=last)
     }
 
-    fn remove_rows(&mut self, id: u64, tables: RangeInclusive<u64>) {
-        let keys: Vec<PendingKey> = self.rows(id, tables).map(|(key, _)| *key).collect();
+    /// Removes the pending rows up to the section `last`.
+    fn remove_rows(&mut self, id: u64, last: Section) {
+        let keys: Vec<PendingKey> = self.rows(id, Section::FIRST..=last).map(|(key, _)| *key).collect();
         keys.iter().for_each(|key| drop(self.pending.remove(key)));
     }
 

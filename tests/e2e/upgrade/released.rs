@@ -259,6 +259,33 @@ fn a_tenant_archive_of_format_6_is_imported_with_all_data() {
     assert_archive_imports(Fixture::unpack(6));
 }
 
+/// Release 1.0.0 has exported acme at the time below, after 101 had taken a call from the PSTN. That left a row, which
+/// it has written among the resources.
+#[test]
+fn a_tenant_archive_of_format_6_with_a_last_caller_is_imported_whole() {
+    let (net, file) =
+        (subnet(), concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/released/format-6-called.tandem"));
+    let dir = scratch(&format!("demo-{net}"));
+    fs::write(dir.join("apply.yaml"), "{}").expect("the apply file");
+    let offset = 1_799_088_400 - jiff::Timestamp::now().as_second();
+    let demo = Demo::start_with_env(net, dir, &clock_offset(&format!("{offset:+}s")));
+    let settings = [
+        format!("TANDEM_API=http://127.0.{net}.1:8080"),
+        "TANDEM_PASSPHRASE=a passphrase for the archive".to_owned(),
+    ];
+    let (code, out, error) = demo.cli_with_env(&settings, &["tenant", "import", file]);
+    assert_eq!(code, 0, "{out}{error}");
+    assert_eq!(demo.items(1, "/v1/tenants/acme/extensions?consistent=true").len(), 3);
+    // The code that blocks the latest caller reads that row.
+    let [tenant, domain, number, password] =
+        ["acme", "acme.example", "101", "pw-101-Xk29d"].map(String::from);
+    let mut phone = Phone::registered(&demo, &Account { tenant, domain, number, password }, 1);
+    let _call = phone.call("*60");
+    eventually(SOON * 2, "the caller is blocked", || {
+        demo.get(1, "/v1/tenants/acme/blocklist").ok().filter(|(_, list)| list.contains("+441632960111"))
+    });
+}
+
 fn assert_archive_imports(mut fixture: Fixture) {
     // The tenant gets another ID, and this cluster knows the other's nodes only by theirs.
     for entry in fixture.expected["lists"]["/v1/tenants/acme/ledger"].as_array_mut().unwrap() {

@@ -528,3 +528,31 @@ fn a_frozen_tenant_resumes_without_the_new_cluster_but_an_offered_one_raises_an_
     assert_cleared(&world.old.state, AlertKind::MoveStuck);
     assert!(world.old.is_active());
 }
+
+#[test]
+fn a_used_tenant_moves_whole() {
+    use crate::tables::used_tenant::{add_shared, assert_same, contents, remove_acme, use_everything};
+    use crate::tenant_archive::tables;
+
+    // The clusters' IDs have the same lower half, so chat threads keep their names.
+    let [mut old, mut new] = [1, 2].map(|number| Cluster::new(number << 64));
+    for cluster in [&mut old, &mut new] {
+        cluster.state.common.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+    }
+    old.records = use_everything(&mut old.state);
+    remove_acme(&mut new.state);
+    add_shared(&mut new.state);
+    new.state.common.last_tenant = TenantId(123_456_788);
+    // A move waits for pending work.
+    old.state.outbox = Default::default();
+    old.state.sms.edit().fragments.clear();
+    old.state.sms.edit().outbound.clear();
+    old.state.rebuild_derived();
+    let before = contents(&old.state, tables());
+    let mut world = World { old, new, id: 0, history: Default::default() };
+    world.start("acme").unwrap();
+    world.reach(MovePhase::Moved);
+    assert!(world.new.is_active());
+    // The log positions of DIDs become ranks.
+    assert_same(&before, &contents(&world.new.state, tables()), &["81"]);
+}

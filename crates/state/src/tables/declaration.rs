@@ -78,6 +78,11 @@ macro_rules! subject_tables {
             "say in shares/bound.rs how much of this table one tenant may hold"
         );)*)?
 
+        $($(const _: () = assert!(
+            *$crate::tables::TABLE_NUMBERS.start() <= $number && $number <= *$crate::tables::TABLE_NUMBERS.end(),
+            "snapshots and tenant archives use this number for something else"
+        );)*)?
+
         impl $crate::tables::Tables for $subject {
             fn tables(&self) -> Vec<(u64, &dyn $crate::tables::Table)> {
                 vec![$($(($number, &self.$stored)),*)?]

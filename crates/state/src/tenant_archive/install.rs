@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use tandem_encoding::{ApplyVersion, DecodeError, Reader};
 
+use super::legacy::{corrected, has_section, resets_tenures, restore_forgets_suppliers};
 use super::selection::{INVENTORY, held_by, holder, open_rows, owned_rows, tables};
 use super::translation::insert_row;
-use super::{FILES, Import, ImportStage, RESOURCES, Translation};
+use super::{Import, ImportStage, Section, Translation};
 use crate::apply::{ApplyStep, Publication};
 use crate::commerce::NumberState;
 use crate::config::{
@@ -19,10 +20,11 @@ use crate::logins::collisions::Claims;
 use crate::outcome::Refusal;
 use crate::registrations::legacy;
 use crate::registrations::revocation::keep_valid_bindings;
-use crate::tables::State;
+use crate::tables::{State, Tables};
 use crate::trash::DeletedResource as Any;
 
 const PROVIDER: TenantId = TenantId::PROVIDER;
+const TENURES: u64 = 56;
 /// The tables whose rows follow the resources: a put would prune the links of single sign-on, and overwrite a DID's
 /// rows.
 const LATE_TABLES: [u64; 4] = [33, INVENTORY, 81, 84];
@@ -65,7 +67,7 @@ pub(super) fn installed(
 /// False for a message or recording whose file was in an object store, and so is not in a backup.
 pub(super) fn has_audio(state: &State, import: u64, one: &Any) -> bool {
     one.audio().is_none_or(|(file, _)| {
-        state.imports.pending.contains_key(&(import, FILES, file.0))
+        state.imports.pending.contains_key(&(import, Section::FILES, file.0))
             || state.object_stores.moved_file(file).is_some()
     })
 }
@@ -125,9 +127,15 @@ impl Installer<'_> {
         Ok(state)
     }
 
+    /// The rows that the installation takes, each with its section.
+    fn rows(before: &State, id: u64) -> impl Iterator<Item = (Section, &[u8])> {
+        let pending = before.imports.rows(id, Section::FIRST..=Section::RESOURCES);
+        pending.map(|((_, section, _), row)| (corrected(before, *section, row), &**row))
+    }
+
     fn read_resources(&mut self, stages: bool) -> Result<(), DecodeError> {
         let (before, import) = (self.before, self.import);
-        for (_, row) in before.imports.rows(self.id, RESOURCES..=RESOURCES) {
+        for (_, row) in Self::rows(before, self.id).filter(|(section, _)| *section == Section::RESOURCES) {
             let (owner, one): (TenantId, Any) = self.translation.decode(row)?;
             let one = match one {
                 Any::Tenant(tenant) if import.members.iter().any(|member| member.id == owner) => {
@@ -176,7 +184,7 @@ impl Installer<'_> {
             state.common.reserve_tenant_name(name, *id);
             crate::bundles::discard_bundles_of(state, *id);
         }
-        self.insert_rows(state, false)?;
+        self.insert_rows(state, |table| !LATE_TABLES.contains(&table))?;
         self.names.keys().for_each(|id| state.billing.set_elsewhere(*id, Default::default()));
         if import.is_restore() {
             for id in self.names.keys() {
@@ -212,14 +220,15 @@ impl Installer<'_> {
         remove_tenant_rows(state, step, id, name);
     }
 
-    fn insert_rows(&self, state: &mut State, is_late: bool) -> Result<(), DecodeError> {
-        for ((_, table, _), row) in self.before.imports.rows(self.id, 0..=RESOURCES - 1) {
-            if tables().all(|known| known != *table) {
+    fn insert_rows(&self, state: &mut State, is_due: fn(u64) -> bool) -> Result<(), DecodeError> {
+        for (section, row) in Self::rows(self.before, self.id) {
+            let Some(table) = section.table() else { continue };
+            if tables().all(|known| known != table) || !has_section(self.before, table) {
                 return Err(DecodeError::Malformed("a row is of a table that stays in its cluster"));
             }
-            let is_outdated = self.import.is_restore() && BOOKS.contains(table);
-            if LATE_TABLES.contains(table) == is_late && !is_outdated {
-                self.translation.insert(state, *table, row)?;
+            let is_outdated = self.import.is_restore() && BOOKS.contains(&table);
+            if is_due(table) && !is_outdated {
+                self.translation.insert(state, table, row)?;
             }
         }
         Ok(())
@@ -324,12 +333,30 @@ impl Installer<'_> {
             match one {
                 Any::VoicemailMessage(_) => one.force_into(&mut state.common, *owner),
                 Any::Number(did) if did.number.starts_with('+') => {
-                    state.numbers.set_added_at(&did.number, None)
+                    state.numbers.set_added_at(&did.number, None);
+                    self.keep_supplier(state, *owner, &did.number);
                 }
                 _ => {}
             }
         }
-        self.insert_rows(state, true)
+        if !resets_tenures(self.before) {
+            // The put of each extension has taken it for a new one.
+            for id in self.names.keys() {
+                state.calls.remove_rows_of(*id, |table| table == TENURES);
+            }
+            self.insert_rows(state, |table| table == TENURES)?;
+        }
+        self.insert_rows(state, |table| LATE_TABLES.contains(&table))
+    }
+
+    /// The removal of a staged copy has taken its DIDs out of the inventory, but a restored one is still rented.
+    fn keep_supplier(&self, state: &mut State, tenant: TenantId, did: &str) {
+        let before = self.before;
+        let is_kept = self.import.is_restore() && !restore_forgets_suppliers(before);
+        let has_had = is_kept && before.find::<Number>(tenant, did).is_some();
+        if let Some(held) = before.numbers.held().get(did).filter(|_| has_had) {
+            state.numbers.hold_number(before, did, held.state, tenant).clone_from(held);
+        }
     }
 
     fn check_result(&mut self, draft: &State) {

@@ -9,8 +9,8 @@ use tandem_callflow::{Reason, reason};
 
 use super::install::{has_audio, installed};
 use super::{
-    ArchiveHead, ArchiveId, ArchivedTenant, FILES, Import, ImportAction, ImportStage, ImportStep, Member,
-    PendingKey, RECORDINGS, RESOURCES,
+    ArchiveHead, ArchiveId, ArchivedTenant, Import, ImportAction, ImportStage, ImportStep, Member,
+    PendingKey, Section,
 };
 use crate::apply::{ApplyStep, Publication};
 use crate::archive::ArchivePayload;
@@ -53,12 +53,12 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, wanted: &Import
         (ImportAction::Abandon, _) => abandon(&mut import),
         (_, ImportStage::Abandoned) => return Err(conflict(reason!(WrongState, "the import was abandoned"))),
         (ImportAction::Rows(rows), _) => {
-            if rows.iter().any(|(table, _)| *table > RECORDINGS) {
+            if rows.iter().any(|(section, _)| *section > Section::RECORDINGS) {
                 return Err(invalid("rows", reason!(BadFormat, "include one of an unknown table")));
             }
-            for (table, row) in rows {
+            for (section, row) in rows {
                 let hash: [u8; 32] = Sha256::digest(row).into();
-                state.imports.pending.insert((id, *table, hash), Arc::from(row.as_slice()));
+                state.imports.pending.insert((id, *section, hash), Arc::from(row.as_slice()));
             }
         }
         (ImportAction::Records(records), _) => {
@@ -66,10 +66,11 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, wanted: &Import
             step.effects.append(&mut added);
         }
         (ImportAction::File(file), _) => {
-            state.imports.pending.insert((id, FILES, file.0), Arc::from(Vec::new()));
+            state.imports.pending.insert((id, Section::FILES, file.0), Arc::from(Vec::new()));
         }
         (ImportAction::Complete(rows), _) => {
-            if usize::try_from(*rows).ok() != Some(state.imports.rows(id, 0..=RECORDINGS).count()) {
+            let arrived = state.imports.rows(id, Section::FIRST..=Section::RECORDINGS).count();
+            if usize::try_from(*rows).ok() != Some(arrived) {
                 return Err(conflict(reason!(Mismatch, "not all {rows} rows of the archive have arrived")));
             }
             (import.stage, import.completed) = (ImportStage::Complete, Some(of.position));
@@ -99,7 +100,7 @@ pub(crate) fn install(state: &mut State, step: &mut ApplyStep<'_>, of: ArchiveId
     import.stage = ImportStage::Installed;
     import.members.iter_mut().for_each(|member| member.ledger = None);
     store(state, id, import);
-    state.imports.remove_rows(id, 0..=RESOURCES);
+    state.imports.remove_rows(id, Section::RESOURCES);
     drain(state, id);
     Ok(Reply::Done)
 }
@@ -160,7 +161,7 @@ fn begin(state: &mut State, head: &ArchiveHead, here: ClusterId, replaces: bool)
         }
     }
     if import.of != head.id {
-        state.imports.remove_rows(id, 0..=RECORDINGS);
+        state.imports.remove_rows(id, Section::RECORDINGS);
     }
     if import.of != head.id || import.stage == ImportStage::Abandoned {
         (import.of, import.stage) = (head.id, ImportStage::Receiving);
@@ -314,7 +315,7 @@ fn add_cost(members: &mut [Member], payer: TenantId, cost: Money) {
 
 /// Goes on with the imports that have pending rows.
 pub(crate) fn tick(state: &mut State) {
-    let mut first: PendingKey = (0, 0, [0; 32]);
+    let mut first: PendingKey = (0, Section::FIRST, [0; 32]);
     while let Some(id) = first_pending(state, first) {
         drain(state, id);
         first.0 = id.saturating_add(1);
@@ -340,8 +341,8 @@ fn drain(state: &mut State, id: u64) {
         return;
     }
     let (translation, before) = (import.translation(state.apply_version), state.imports.clone());
-    for (key, row) in before.rows(id, 0..=FILES).take(DRAINED_MAX) {
-        if (key.1, import.stage) == (RECORDINGS, ImportStage::Installed)
+    for (key, row) in before.rows(id, Section::FIRST..=Section::FILES).take(DRAINED_MAX) {
+        if (key.1, import.stage) == (Section::RECORDINGS, ImportStage::Installed)
             && let Ok((owner, one)) = translation.decode::<(TenantId, DeletedResource)>(row)
             && can_follow(state, owner, &one)
             && state.tenant(owner).is_some()

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tandem_encoding::{ApplyVersion, Reader, encode};
 
 use super::translation::insert_row;
-use super::{ArchiveHead, ArchiveId, ArchivedTenant, RECORDINGS, RESOURCES, Row};
+use super::{ArchiveHead, ArchiveId, ArchivedTenant, Row, Section, legacy};
 use crate::archive::{ArchivePayload, ArchiveRecord};
 use crate::bundles::{BundleRow, BundledItem};
 use crate::commerce::{HeldNumber, NumberState, OrderState};
@@ -24,13 +24,15 @@ const PAYMENTS: u64 = 26;
 const TRANSCRIPTS: u64 = 36;
 const WRITTEN_OFF: u64 = 48;
 const ADDED_AT: u64 = 81;
+pub(super) const LAST_PARTIES: u64 = 100;
 
 /// The tables that travel besides those that the trash keeps: meters, payments, transcripts, last callers, display
 /// links and emergency addresses, whose `Owner` leads to the rows, and three tables whose keys are DIDs and
 /// invoice numbers.
-const MORE_TABLES: [u64; 10] = [19, PAYMENTS, TRANSCRIPTS, 59, 100, 69, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
+const MORE_TABLES: [u64; 10] =
+    [19, PAYMENTS, TRANSCRIPTS, 59, LAST_PARTIES, 69, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
 
-pub(super) fn tables() -> impl Iterator<Item = u64> {
+pub(crate) fn tables() -> impl Iterator<Item = u64> {
     KEPT_TABLES.into_iter().chain(MORE_TABLES)
 }
 
@@ -56,7 +58,8 @@ pub fn unfinished(state: &State, tenant: TenantId) -> Vec<String> {
         }
         let mut imports =
             state.imports.all.iter().filter(|(_, one)| one.members.iter().any(|own| own.id == id));
-        if imports.any(|(import, _)| state.imports.rows(*import, RECORDINGS..=RECORDINGS).next().is_some()) {
+        let recordings = || Section::RECORDINGS..=Section::RECORDINGS;
+        if imports.any(|(import, _)| state.imports.rows(*import, recordings()).next().is_some()) {
             found.push(format!("import of the recordings of tenant {name}"));
         }
     }
@@ -173,12 +176,13 @@ impl Selection {
         let (mut own, mut rows) = (State::default(), Vec::<Row>::new());
         for (owner, one) in resources(state, &all) {
             one.force_into(&mut own.common, owner);
-            let table = if one.kind() == Kind::Recording { RECORDINGS } else { RESOURCES };
-            rows.push((table, encode(&(owner, one))));
+            let section =
+                if one.kind() == Kind::Recording { Section::RECORDINGS } else { Section::RESOURCES };
+            rows.push((section, encode(&(owner, one))));
         }
         for (table, row) in all.iter().flat_map(|(id, _)| subject_rows(state, *id)) {
             insert_row(&mut own, table, Reader::strict(&row, ApplyVersion(NEWEST_APPLY_VERSION))).ok()?;
-            rows.push((table, row));
+            rows.push((Section::of_table(table), row));
         }
         let threads = own.chat.conversations().values().map(|conversation| conversation.thread).collect();
         let (files, tenants) = (own.files().collect(), all.iter().map(|(id, _)| *id).collect());
@@ -191,14 +195,19 @@ impl Selection {
 
     /// The rows of an archive for one of a bundle. Audio follows its tenant, as recordings do.
     pub fn rows_of(tenant: TenantId, row: BundleRow) -> impl Iterator<Item = Row> {
-        let transcript = row.transcript.clone().map(|one| (TRANSCRIPTS, encode(&(row.key(tenant), one))));
+        let transcript = row
+            .transcript
+            .clone()
+            .map(|one| (Section::of_table(TRANSCRIPTS), encode(&(row.key(tenant), one))));
         let own = match row.item {
-            BundledItem::Recording(one) => (RECORDINGS, encode(&(tenant, Any::Recording(Arc::new(one))))),
-            BundledItem::Message(one) => {
-                (RECORDINGS, encode(&(tenant, Any::VoicemailMessage(Arc::new(one)))))
+            BundledItem::Recording(one) => {
+                (Section::RECORDINGS, encode(&(tenant, Any::Recording(Arc::new(one)))))
             }
-            BundledItem::Invoice(one) => (RESOURCES, encode(&(PROVIDER, Any::Invoice(one.into())))),
-            BundledItem::Payment(_, one) => (PAYMENTS, encode(&((tenant, one.id), one))),
+            BundledItem::Message(one) => {
+                (Section::RECORDINGS, encode(&(tenant, Any::VoicemailMessage(Arc::new(one)))))
+            }
+            BundledItem::Invoice(one) => (Section::RESOURCES, encode(&(PROVIDER, Any::Invoice(one.into())))),
+            BundledItem::Payment(_, one) => (Section::of_table(PAYMENTS), encode(&((tenant, one.id), one))),
         };
         std::iter::once(own).chain(transcript)
     }
@@ -241,8 +250,15 @@ fn resources(state: &State, tenants: &[(TenantId, String)]) -> Vec<(TenantId, An
     all
 }
 
+/// A table's number, and an encoded key and value of it.
+type TableRow = (u64, Vec<u8>);
+
 /// A tenant's rows in those of these tables whose `Owner` leads to it.
-pub(super) fn owned_rows(state: &State, tenant: TenantId, tables: impl Iterator<Item = u64>) -> Vec<Row> {
+pub(super) fn owned_rows(
+    state: &State,
+    tenant: TenantId,
+    tables: impl Iterator<Item = u64>,
+) -> Vec<TableRow> {
     let mut rows = Vec::new();
     for table in tables {
         let own = state.subjects().flat_map(|subject| subject.encode_rows_of(table, tenant));
@@ -251,8 +267,9 @@ pub(super) fn owned_rows(state: &State, tenant: TenantId, tables: impl Iterator<
     rows
 }
 
-fn subject_rows(state: &State, tenant: TenantId) -> Vec<Row> {
-    let (mut rows, open) = (owned_rows(state, tenant, tables()), open_rows(state, tenant));
+fn subject_rows(state: &State, tenant: TenantId) -> Vec<TableRow> {
+    let travelling = tables().filter(|table| legacy::has_section(state, *table));
+    let (mut rows, open) = (owned_rows(state, tenant, travelling), open_rows(state, tenant));
     rows.retain(|(_, row)| open.iter().all(|(_, unfinished)| unfinished != row));
     for invoice in state.invoices_of(tenant) {
         let amount = state.billing.written_off().get(&invoice.number);

@@ -1,8 +1,9 @@
 //! Moves tenants between two states, and checks that each table and resource type has a decision.
 
+mod used_tenant;
+
 use std::collections::BTreeSet;
 
-use super::selection::tables;
 use super::*;
 use crate::archive::{ArchivePayload, ArchiveRecord};
 use crate::config::*;

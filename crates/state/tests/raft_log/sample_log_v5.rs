@@ -456,7 +456,7 @@ fn dialling() -> Vec<Command> {
 
 fn import() -> Vec<Command> {
     use tandem_state::tenant_archive::{
-        ArchiveHead, ArchiveId, ArchivedTenant, Birth, ImportAction, ImportStep,
+        ArchiveHead, ArchiveId, ArchivedTenant, Birth, ImportAction, ImportStep, Section,
     };
     use tandem_state::trash::DeletedResource;
     use tandem_state::{ClusterId, FileHash};
@@ -476,7 +476,7 @@ fn import() -> Vec<Command> {
     };
     let actions = [
         ImportAction::Begin { head, here: ClusterId(2), replaces: false },
-        ImportAction::Rows(vec![(100, row)]),
+        ImportAction::Rows(vec![(Section::RESOURCES, row)]),
         ImportAction::File(FileHash([8; 32])),
         ImportAction::Complete(1),
         ImportAction::Install,
