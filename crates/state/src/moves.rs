@@ -113,6 +113,13 @@ impl Moves {
         Some((name, &**self.departures.get(name)?))
     }
 
+    /// Whether the tenant can have calls in another cluster too: it has moved away, or its last calls have yet to end
+    /// in the cluster that it has come from.
+    pub fn is_in_two_clusters(&self, common: &Common, tenant: TenantId) -> bool {
+        let is_own = |one: &Arrival| common.tenant(tenant).is_some_and(|own| root_of(own) == one.tenant);
+        common.has_moved(tenant) || self.arrivals.values().any(|one| one.is_draining && is_own(one))
+    }
+
     /// A departure's backlog, in order.
     pub fn backlog_of(&self, name: &str) -> impl Iterator<Item = (u64, &Late)> + use<'_> {
         let rows = self.backlog.range((name.to_owned(), 0)..=(name.to_owned(), u64::MAX));

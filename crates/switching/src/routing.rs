@@ -12,6 +12,7 @@ pub(crate) mod fallback;
 pub(crate) mod feature_codes;
 pub(crate) mod handling;
 pub(crate) mod label;
+pub(crate) mod moved_tenant;
 mod named_targets;
 mod numbering_plan;
 pub(crate) mod on_net;

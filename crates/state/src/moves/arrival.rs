@@ -28,6 +28,9 @@ pub struct Arrival {
     /// The sequence number of the next item of the backlog.
     #[n(4)]
     pub received: u64,
+    /// The old cluster may still have calls of the tenant.
+    #[n(5, since = 7)]
+    pub is_draining: bool,
 }
 
 /// Installs the last copy of a tenant, and puts it into service.
@@ -116,7 +119,14 @@ fn activate(state: &mut State, step: &mut ApplyStep<'_>, wanted: &Activation) ->
         }
     }
     step.effects.push(Publication::Audit(format!("take over tenant {name} from another cluster")));
-    Ok(Arrival { tenant: name.to_owned(), is_active: true, key: wanted.key.clone(), received: 0 })
+    let is_draining = !super::legacy::ignores_draining(state);
+    Ok(Arrival {
+        tenant: name.to_owned(),
+        is_active: true,
+        key: wanted.key.clone(),
+        received: 0,
+        is_draining,
+    })
 }
 
 /// A phone that has registered here keeps its binding, and one that cannot be bound registers again.
@@ -149,6 +159,7 @@ fn receive(
         }
     }
     if let Some(busy) = &delivery.busy {
+        arrival.is_draining &= !busy.is_empty();
         for id in family(state, &arrival.tenant) {
             // A tenant that is moving on has divided its credit again.
             if !busy.contains(&state.tenant_name(id)) && !state.is_moving(id) {

@@ -6,3 +6,8 @@ crate::before_version! { 6:
     /// The calls in a moving tenant's old cluster send no webhooks.
     pub(crate) fn silences_old_calls;
 }
+
+crate::before_version! { 7:
+    /// The new cluster does not know whether the old one still has calls.
+    pub(crate) fn ignores_draining;
+}

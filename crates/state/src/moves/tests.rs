@@ -556,3 +556,24 @@ fn a_used_tenant_moves_whole() {
     // The log positions of DIDs become ranks.
     assert_same(&before, &contents(&world.new.state, tables()), &["81"]);
 }
+
+#[test]
+fn both_clusters_know_of_the_others_calls_until_the_last_old_one_has_ended() {
+    let mut world = World::new();
+    for cluster in [&mut world.old, &mut world.new] {
+        cluster.state.common.apply_version = 7;
+    }
+    let is_split = |one: &Cluster| one.state.moves.is_in_two_clusters(&one.state, one.id_of("acme"));
+    world.old.start_call("acme", 10).unwrap();
+    world.start("acme").unwrap();
+    assert!(!is_split(&world.old));
+    world.reach(MovePhase::Draining);
+    for _ in 0..3 {
+        world.perform().into_iter().for_each(|step| drop(world.record(step).unwrap()));
+        world.wait(3_000);
+        assert!(is_split(&world.old) && is_split(&world.new));
+    }
+    world.old.end_call(10);
+    world.reach(MovePhase::Moved);
+    assert!(!is_split(&world.new));
+}

@@ -33,8 +33,7 @@ use crate::metric::Count;
 use crate::requests::authentication::{Claim, has_wrong_credentials};
 use crate::requests::response::Answer;
 use crate::requests::{dials_emergency, is_emergency_invite};
-use crate::routing::feature_codes;
-use crate::routing::{self, pbx, reconnect, teams, trunks};
+use crate::routing::{self, moved_tenant, pbx, reconnect, teams, trunks};
 
 /// An address that has left a request unanswered for this long is tried last. The sender's second retransmission then
 /// goes to another one.
@@ -122,19 +121,23 @@ fn short(call_id: &str) -> String {
     ha1_md5(call_id, "", "")
 }
 
-/// Whether this INVITE retrieves, picks up, pulls or replaces a call that has begun before the tenant's move.
+/// Whether this INVITE replaces, takes or joins a call that has begun before the tenant's move.
 fn takes_call_here(view: &State, tenant: TenantId, flow: &Flow, request: &Message) -> bool {
-    let by_code = || {
+    let by_number = || {
         let dialled = Uri::parse(request.request_uri()).ok()?.number()?;
-        let code = feature_codes::parse(view, tenant, &dialled)?;
         let claim = Claim::of(view, request).sent_over(view, flow);
         let by = pbx::caller(view, flow, request).map(|user| user.party.number);
         let by = by.as_deref().or(claim.account().map(|(_, number)| number)).unwrap_or_default();
-        feature_codes::find_pickup(view, tenant, by, code).map(drop)
+        moved_tenant::dials_call_here(view, tenant, by, &dialled).then_some(())
+    };
+    let by_did = || {
+        let senders = view.index().trunks.at_source(origin(view, flow, request).remote.ip());
+        let mut dids = senders.into_iter().filter_map(|trunk| trunks::called_did(view, trunk, request));
+        dids.any(|(owner, did)| moved_tenant::leads_to_conference_here(view, owner, did))
     };
     *request.method() == Method::Invite
         && view.calls.of_tenant(tenant).next().is_some()
-        && (replaced_leg(view, request).is_some() || by_code().is_some())
+        && (replaced_leg(view, request).is_some() || by_number().is_some() || by_did())
 }
 
 /// The tenant that an out-of-dialog request is for, found in the order in which [`crate::requests`] looks.

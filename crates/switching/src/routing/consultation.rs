@@ -22,7 +22,9 @@ pub(super) fn destination(resolver: &Resolver<'_>) -> Option<Destination> {
     let (by, leg) = linked_calls::leg_to_replace(ctx.view, request)?;
     let failed = |cause| Destination::failed(Party::default(), cause);
     let Some((call, leg)) = ctx.view.calls.call_of(leg).zip(ctx.view.calls.legs().get(&leg)) else {
-        return request.is_supervisor.then(|| failed(Cause::NotRegistered));
+        // During a move, the consultation call may go on in the other cluster. Its target would then ring again.
+        let must_exist = request.is_supervisor || ctx.view.moves.is_in_two_clusters(ctx.view, *tenant);
+        return must_exist.then(|| failed(Cause::NotRegistered));
     };
     if call.tenant != *tenant || call.id == by || !may_join(request, leg) {
         return Some(failed(Cause::Forbidden));

@@ -1,9 +1,9 @@
 use std::sync::Arc;
 
 use tandem_sip::build::ResponseBuilder;
-use tandem_state::config::{ConfigChange, DialRules, Secret, Tenant};
+use tandem_state::config::{Conference, ConfigChange, DialRules, Number, NumberTarget, Secret, Tenant};
 use tandem_state::moves::{Arrival, Departure, Destination, MovePhase, Moving};
-use tandem_state::{CallEpoch, CallId, Command, LegId, NodeId};
+use tandem_state::{CallEpoch, CallId, Command, LegId, NodeId, ParticipantRecord};
 
 use super::*;
 use crate::endpoint::Input;
@@ -142,6 +142,88 @@ fn a_caller_who_was_parked_before_the_move_is_retrieved_here() {
     old.state.calls.edit().active.insert(CallId(1), parked);
     assert_eq!(old.pass(&phone(), &request("INVITE", "*51", "acme.example", "")), None);
     assert!(old.pass(&phone(), &request("INVITE", "*52", "acme.example", "")).is_some());
+}
+
+#[test]
+fn a_conference_that_began_before_the_move_is_joined_here() {
+    let mut old = Old::new();
+    let (acme, did) = (TenantId(1), "+442079460800");
+    let moved = old.state.tenant(acme).unwrap().clone();
+    old.state
+        .common
+        .edit()
+        .0
+        .tenants
+        .insert((acme, "acme".into()), Arc::new(Tenant { moving: None, ..moved.clone() }));
+    let room = Conference { name: "board".into(), ..Conference::default() };
+    let number = |number: &str| Number {
+        number: number.into(),
+        to: NumberTarget::Room("board".into()),
+        ..Number::default()
+    };
+    let trunk = serde_json::json!({"name": "carrier", "proxy": "sip:192.0.2.70", "from": ["192.0.2.70"]});
+    let changes = vec![
+        ConfigChange::put("acme", room),
+        ConfigChange::put("acme", number("800")),
+        ConfigChange::put("acme", number(did)),
+        ConfigChange::put("", serde_json::from_value::<Trunk>(trunk).unwrap()),
+    ];
+    fixture::apply(&mut old.state, 1_000, Command::Configure { changes });
+    old.state.common.edit().0.tenants.insert((acme, "acme".into()), Arc::new(moved));
+    let carrier = Flow { remote: "192.0.2.70:5060".parse().unwrap(), ..fixture::flow(0) };
+    let (inside, outside) =
+        (request("INVITE", "800", "acme.example", ""), request("INVITE", did, "sip.example", ""));
+    fixture::add_call(&mut old.state, CallId(1), LegId((1 << 64) | 0xb0), NodeId(1), CallEpoch(1));
+    assert!(
+        old.pass(&phone(), &inside).is_some() && old.pass(&carrier, &outside).is_some(),
+        "the room is empty"
+    );
+
+    let mut call = old.state.calls.active().get(&CallId(1)).unwrap().clone();
+    let (room, since) = ("board".to_owned(), tandem_state::ClusterTime(0));
+    call.participant =
+        Some(ParticipantRecord { room, since, is_moderator: false, muted: false, holds_lock: false });
+    old.state.calls.edit().active.insert(CallId(1), call);
+    old.state.conferences.edit().participants.insert((acme, "board".into(), since, CallId(1)), ());
+    assert_eq!(old.pass(&carrier, &outside), None);
+    let trunk = old.state.find::<Trunk>(TenantId::PROVIDER, "carrier").unwrap();
+    assert_eq!(trunks::inbound_parties(&old.state, trunk, &outside).unwrap().1, did);
+    let stays = old.pass(&phone(), &inside).is_none_or(|(to, _)| to == phone());
+    assert!(stays, "the phone gets a challenge here");
+}
+
+#[test]
+fn a_supervisor_monitors_a_call_that_began_before_the_move_here() {
+    let (mut old, leg) = (Old::new(), LegId((1 << 64) | 0xb0));
+    fixture::add_call(&mut old.state, CallId(1), leg, NodeId(1), CallEpoch(1));
+    let mut call = old.state.calls.active().get(&CallId(1)).unwrap().clone();
+    call.bridge.insert(leg, tandem_state::BridgeRole::Talk);
+    old.state.calls.edit().active.insert(CallId(1), call);
+    assert_eq!(old.pass(&phone(), &request("INVITE", "*3101", "acme.example", "")), None);
+    assert!(old.pass(&phone(), &request("INVITE", "*3102", "acme.example", "")).is_some());
+}
+
+#[test]
+fn a_transfer_fails_if_its_consultation_call_may_be_in_the_other_cluster() {
+    let dials_again = |state: &State| {
+        let request = crate::call::ResolveRequest {
+            to: vec!["102".into()],
+            replaces_leg: Some((CallId(1), LegId(7))),
+            ..Default::default()
+        };
+        let targets =
+            routing::resolve_targets(&Node::default().context(state, 0), TenantId(1), &request, || None);
+        targets[0].to.number == "102"
+    };
+    assert!(!dials_again(&Old::new().state));
+    for is_draining in [true, false] {
+        let (mut new, tenant) = (fixture::state(), "acme".to_owned());
+        new.moves
+            .edit()
+            .arrivals
+            .insert(7, Arrival { tenant, is_active: true, is_draining, ..Arrival::default() });
+        assert_eq!(dials_again(&new), !is_draining, "a consultation call that has ended is dialled again");
+    }
 }
 
 #[test]

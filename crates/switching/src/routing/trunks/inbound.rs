@@ -15,6 +15,7 @@ use tandem_state::{Party, State, TenantId};
 use super::{TrunkLine, trunk_line};
 use crate::requests::authentication::User;
 use crate::routing::caller_id;
+use crate::routing::moved_tenant::leads_to_conference_here;
 use crate::routing::numbering_plan::NumberingPlan;
 
 /// The maximum length of a caller's name, in characters.
@@ -154,8 +155,8 @@ fn number_in(invite: &Message, place: DialledIn) -> Option<String> {
 /// The caller and the destination of an INVITE in the trunk's dialect.
 pub(crate) fn inbound_parties(view: &State, trunk: &Trunk, invite: &Message) -> Option<(User, String)> {
     let (tenant, number) = called_did(view, trunk, invite)?;
-    let (is_off_net, is_called_back) =
-        (view.is_off_net(tenant), !view.emergency.calls().called_back_at(tenant, &number.number).is_empty());
+    let is_off_net = view.is_off_net(tenant) && !leads_to_conference_here(view, tenant, number);
+    let is_called_back = !view.emergency.calls().called_back_at(tenant, &number.number).is_empty();
     // Only the emergency service reaches a staged tenant. A fallback trunk takes the other calls to its old system.
     if is_off_net && !is_called_back && view.fallback_trunk(tenant).is_none() {
         return None;
