@@ -1,6 +1,7 @@
-//! The share of calls that fail on the provider's side, and the share without audio: for the cluster, and for each node,
-//! trunk and pair of them. An alert names the narrowest of these that explains most of the harm.
+//! The share of calls that fail on the provider's side, that are refused, or that have no audio: for the cluster, and
+//! for each node, trunk and pair of them. An alert names the narrowest of these that explains most of the harm.
 
+mod failure;
 #[cfg(test)]
 mod tests;
 
@@ -12,8 +13,9 @@ use tandem_state::alerts::log::{EMERGENCY_CALL, Threshold};
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::config::Trunk;
 use tandem_state::emergency::calls::describe;
-use tandem_state::{CallDirection, CallId, Cause, Cdr, ClusterTime, NodeId, State, TenantId};
+use tandem_state::{CallDirection, CallId, Cdr, ClusterTime, NodeId, State, TenantId};
 
+use self::failure::{Blame, Failure};
 use super::{age_ms, most_frequent};
 
 /// The calls of the last minute are judged. If those are fewer than [`CALLS_MIN`], earlier ones are added.
@@ -26,6 +28,9 @@ const KEPT_MAX: usize = 200;
 const PARTIES_MIN: u32 = 3;
 /// A scope explains the harm if it has this share of the harmed calls of the worst scope.
 const EXPLAINS_PERCENT: usize = 80;
+/// Refusals that a tenant can cause raise an alert only if they hit this share of the calls, and this many tenants.
+const REFUSED_PERCENT: usize = 50;
+const REFUSED_TENANTS_MIN: usize = 3;
 
 #[derive(Default)]
 pub(super) struct RecentCalls {
@@ -42,20 +47,12 @@ struct Ended {
     /// A hash, so that redials count once.
     parties: u64,
     is_answered: bool,
+    is_outbound: bool,
     /// Set for an emergency call without audio.
     emergency: Option<CallId>,
     failure: Option<Failure>,
     /// The code of a media fault that leaves a party without audio.
     silence: Option<&'static str>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Failure {
-    cause: &'static str,
-    /// The last carrier's SIP status.
-    status: Option<u16>,
-    /// A wrong number ends in the same way, so one tenant's calls show nothing.
-    is_doubtful: bool,
 }
 
 impl Ended {
@@ -80,32 +77,12 @@ impl Ended {
             tenant: last.tenant,
             parties: parties.finish(),
             is_answered: last.answer.is_some(),
+            is_outbound: last.direction == CallDirection::Outbound,
             emergency: (silence.is_some() && state.is_emergency(last.tenant, &last.to.number))
                 .then_some(last.call),
-            failure: Failure::of(last),
+            failure: Failure::of(state, last),
             silence,
         }
-    }
-}
-
-impl Failure {
-    /// `None` if the call did not fail, or failed because of a party or of its tenant's settings.
-    fn of(cdr: &Cdr) -> Option<Failure> {
-        let (is_outbound, has_trunk) = (cdr.direction == CallDirection::Outbound, !cdr.trunk.is_empty());
-        let (cause, is_doubtful) = match cdr.cause {
-            Cause::Internal => ("internal", false),
-            Cause::NodeLost => ("node_lost", false),
-            _ if cdr.answer.is_some() => return None,
-            Cause::Unreachable => ("unreachable", false),
-            Cause::Failed => ("failed", false),
-            Cause::Forbidden if is_outbound && has_trunk => ("forbidden", false),
-            Cause::MediaNotAcceptable if has_trunk => ("media_not_acceptable", false),
-            Cause::NoRate => ("no_rate", true),
-            Cause::BelowCost => ("below_cost", true),
-            Cause::UnknownNumber if is_outbound && !has_trunk => ("unknown_number", true),
-            _ => return None,
-        };
-        Some(Failure { cause, status: cdr.carriers.last().and_then(|carrier| carrier.refused), is_doubtful })
     }
 }
 
@@ -117,6 +94,8 @@ struct Scope<'a> {
 }
 
 impl Scope<'_> {
+    const CLUSTER: Scope<'static> = Scope { node: None, trunk: None };
+
     fn has(self, (node, trunk): &(NodeId, Arc<str>)) -> bool {
         self.node.is_none_or(|own| own == *node) && self.trunk.is_none_or(|own| own == &**trunk)
     }
@@ -134,27 +113,51 @@ impl Scope<'_> {
     }
 }
 
-/// One of the two shares.
+/// A share of the calls.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Measure {
-    Failed,
+    Failed(Among),
+    Refused(Among),
     Silent,
 }
 
+/// Outbound calls are also judged by themselves, because inbound and internal calls can outnumber them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Among {
+    All,
+    Outbound,
+}
+
 impl Measure {
-    fn threshold(self, state: &State) -> Threshold {
-        state.alert_log.threshold(match self {
-            Measure::Failed => AlertKind::CallsFailing,
-            Measure::Silent => AlertKind::CallsSilent,
-        })
+    /// The measures of each kind of alert. The first that explains a scope's harm raises the alert.
+    const BY_KIND: [&[Measure]; 2] = [
+        &[
+            Measure::Failed(Among::All),
+            Measure::Failed(Among::Outbound),
+            Measure::Refused(Among::All),
+            Measure::Refused(Among::Outbound),
+        ],
+        &[Measure::Silent],
+    ];
+
+    fn kind(self) -> AlertKind {
+        if self == Measure::Silent { AlertKind::CallsSilent } else { AlertKind::CallsFailing }
     }
 
     fn counts(self, call: &Ended) -> bool {
-        self == Measure::Failed || call.is_answered
+        match self {
+            Measure::Failed(among) | Measure::Refused(among) => among == Among::All || call.is_outbound,
+            Measure::Silent => call.is_answered,
+        }
     }
 
     fn is_harmed(self, call: &Ended) -> bool {
-        if self == Measure::Failed { call.failure.is_some() } else { call.silence.is_some() }
+        let blame = call.failure.map(|failure| failure.blame);
+        match self {
+            Measure::Failed(_) => blame.is_some_and(|blame| blame != Blame::Tenant),
+            Measure::Refused(_) => blame == Some(Blame::Tenant),
+            Measure::Silent => call.silence.is_some(),
+        }
     }
 
     fn is_high(self, threshold: Threshold, calls: &[&Ended]) -> bool {
@@ -165,12 +168,20 @@ impl Measure {
     }
 
     /// The harm is one tenant's own if the others' calls work, or if wrong numbers could explain it.
-    fn is_alarming(self, threshold: Threshold, calls: &[&Ended]) -> bool {
+    fn is_alarming(self, state: &State, calls: &[&Ended]) -> bool {
+        let threshold = state.alert_log.threshold(self.kind());
         let harmed = || calls.iter().filter(|call| self.is_harmed(call));
+        if let Measure::Refused(_) = self {
+            let tenants: BTreeSet<TenantId> = harmed().map(|call| call.tenant).collect();
+            return self.is_high(threshold, calls)
+                && harmed().count() * 100 > calls.len() * REFUSED_PERCENT
+                && tenants.len() >= state.config().tenants.len().clamp(1, REFUSED_TENANTS_MIN);
+        }
         let worst = most_frequent(harmed().map(|call| call.tenant));
         let others: Vec<&Ended> = calls.iter().copied().filter(|call| Some(call.tenant) != worst).collect();
-        let is_certain =
-            |call: &&Ended| self == Measure::Silent || call.failure.is_none_or(|one| !one.is_doubtful);
+        let is_certain = |call: &&Ended| {
+            self == Measure::Silent || call.failure.is_none_or(|one| one.blame != Blame::Unclear)
+        };
         let certain: Vec<&Ended> = calls.iter().copied().filter(is_certain).collect();
         let others_suffer = threshold
             .is_share_reached(others.iter().filter(|call| self.is_harmed(call)).count(), others.len());
@@ -180,32 +191,29 @@ impl Measure {
     fn alert(self, state: &State, scope: Scope<'_>, calls: &[&Ended]) -> Alert {
         let (subject, resource, place) = scope.names(state);
         let (harmed, all) = (calls.iter().filter(|call| self.is_harmed(call)).count(), calls.len());
-        let (kind, message) = match self {
-            Measure::Failed => {
-                let failure = most_frequent(calls.iter().filter_map(|call| call.failure));
+        let message = match self {
+            Measure::Failed(among) | Measure::Refused(among) => {
+                let which = if among == Among::Outbound { "outbound calls" } else { "calls" };
+                let failures =
+                    calls.iter().filter(|call| self.is_harmed(call)).filter_map(|call| call.failure);
+                let failure = most_frequent(failures);
                 let cause = failure.map_or("", |failure| failure.cause);
                 let status = failure
                     .and_then(|failure| failure.status)
                     .map(|status| format!(", with SIP status {status}"));
                 let status = status.unwrap_or_default();
-                (
-                    AlertKind::CallsFailing,
-                    format!(
-                        "{harmed} of the last {all} calls {place} have failed. The most frequent cause is `{cause}`{status}."
-                    ),
+                format!(
+                    "{harmed} of the last {all} {which} {place} have failed. The most frequent cause is `{cause}`{status}."
                 )
             }
             Measure::Silent => {
                 let fault = most_frequent(calls.iter().filter_map(|call| call.silence)).unwrap_or_default();
-                (
-                    AlertKind::CallsSilent,
-                    format!(
-                        "{harmed} of the last {all} answered calls {place} had no audio. The most frequent media fault is `{fault}`."
-                    ),
+                format!(
+                    "{harmed} of the last {all} answered calls {place} had no audio. The most frequent media fault is `{fault}`."
                 )
             }
         };
-        Alert { resource: resource.to_owned(), ..Alert::critical(kind, &subject, message) }
+        Alert { resource: resource.to_owned(), ..Alert::critical(self.kind(), &subject, message) }
     }
 }
 
@@ -237,12 +245,14 @@ impl RecentCalls {
         });
         self.forget_repaired(state, now);
         let (mut alerts, mut raised) = (Vec::from_iter(self.silent_emergency_calls(state)), Vec::new());
-        for measure in [Measure::Failed, Measure::Silent] {
-            let (threshold, mut explained) = (measure.threshold(state), Vec::new());
-            while let Some((scope, calls)) = self.worst_scope((measure, threshold), now, &explained) {
-                alerts.push(measure.alert(state, scope, &calls));
-                explained.push(scope);
-                raised.push((measure, scope.node, scope.trunk.map(Arc::from)));
+        for measures in Measure::BY_KIND {
+            let mut explained = Vec::new();
+            for measure in measures.iter().copied() {
+                while let Some((scope, calls)) = self.next_scope(state, measure, now, &explained) {
+                    alerts.push(measure.alert(state, scope, &calls));
+                    explained.push(scope);
+                    raised.push((measure, scope.node, scope.trunk.map(Arc::from)));
+                }
             }
         }
         self.raised = raised;
@@ -251,11 +261,9 @@ impl RecentCalls {
 
     /// Once a scope works again, its earlier harm must not count against a quieter scope that shares those calls.
     fn forget_repaired(&mut self, state: &State, now: ClusterTime) {
-        for (measure, node, trunk) in std::mem::take(&mut self.raised) {
+        for (measure, node, trunk) in self.raised.clone() {
             let scope = Scope { node, trunk: trunk.as_deref() };
-            let own = self.ended.iter().filter(|(pair, _)| scope.has(pair)).flat_map(|(_, calls)| calls);
-            let judged = newest(own.filter(|call| measure.counts(call)).collect(), now);
-            if measure.is_alarming(measure.threshold(state), &judged) {
+            if measure.is_alarming(state, &self.judged(measure, now, scope, &[])) {
                 continue;
             }
             let stays = |call: &Ended| {
@@ -288,27 +296,65 @@ impl RecentCalls {
         })
     }
 
-    /// The alarming scope among the calls that are not explained yet: of those with most harm, the one with fewest calls.
-    fn worst_scope(
+    /// Like [`RecentCalls::worst_scope`]. But a second fault beside that of an open alert is none of the whole cluster.
+    fn next_scope(
         &self,
-        (measure, threshold): (Measure, Threshold),
+        state: &State,
+        measure: Measure,
         now: ClusterTime,
         explained: &[Scope<'_>],
     ) -> Option<(Scope<'_>, Vec<&Ended>)> {
-        let pairs: Vec<_> =
-            self.ended.iter().filter(|(pair, _)| !explained.iter().any(|scope| scope.has(pair))).collect();
-        let harmed = pairs.iter().filter(|(_, calls)| calls.iter().any(|call| measure.is_harmed(call)));
+        let worst = self.worst_scope(state, measure, now, explained)?;
+        let open = self.raised.iter().filter(|(of, ..)| *of == measure && worst.0 == Scope::CLUSTER);
+        let open = open.map(|(_, node, trunk)| Scope { node: *node, trunk: trunk.as_deref() });
+        let leaves_one_fault = |scope: &Scope<'_>| {
+            let rest = self.worst_scope(state, measure, now, &[explained, &[*scope]].concat());
+            let spares_calls = |other| {
+                !self.judged(measure, now, Scope::CLUSTER, &[explained, &[*scope, other]].concat()).is_empty()
+            };
+            !explained.contains(scope) && rest.is_none_or(|(other, _)| spares_calls(other))
+        };
+        let mut open =
+            open.filter(leaves_one_fault).map(|scope| (scope, self.judged(measure, now, scope, explained)));
+        open.find(|(_, calls)| measure.is_alarming(state, calls)).or(Some(worst))
+    }
+
+    /// The calls by which a scope is judged, apart from those that are explained.
+    fn judged(
+        &self,
+        measure: Measure,
+        now: ClusterTime,
+        scope: Scope<'_>,
+        explained: &[Scope<'_>],
+    ) -> Vec<&Ended> {
+        let is_own = |pair| scope.has(pair) && !explained.iter().any(|other| other.has(pair));
+        let own = self.ended.iter().filter(|(pair, _)| is_own(pair)).flat_map(|(_, calls)| calls);
+        newest(own.filter(|call| measure.counts(call)).collect(), now)
+    }
+
+    /// The alarming scope among the calls that are not explained yet: of those with most harm, the one with fewest calls.
+    fn worst_scope(
+        &self,
+        state: &State,
+        measure: Measure,
+        now: ClusterTime,
+        explained: &[Scope<'_>],
+    ) -> Option<(Scope<'_>, Vec<&Ended>)> {
+        let pairs = self.ended.iter().filter(|(pair, _)| !explained.iter().any(|scope| scope.has(pair)));
+        let harmed = pairs.filter(|(_, calls)| calls.iter().any(|call| measure.is_harmed(call)));
         let scopes = harmed.flat_map(|((node, trunk), _)| {
             let trunk = Some(&**trunk).filter(|trunk| !trunk.is_empty());
             [(None, None), (Some(*node), None), (None, trunk), (Some(*node), trunk)]
                 .map(|(node, trunk)| Scope { node, trunk })
         });
-        let judged = |scope: Scope<'_>| {
-            let own = pairs.iter().filter(|(pair, _)| scope.has(pair)).flat_map(|&(_, calls)| calls);
-            newest(own.filter(|call| measure.counts(call)).collect(), now)
-        };
-        let scopes = scopes.collect::<BTreeSet<_>>().into_iter().map(|scope| (scope, judged(scope)));
-        let alarming: Vec<_> = scopes.filter(|(_, calls)| measure.is_alarming(threshold, calls)).collect();
+        // A node or a trunk causes no refusals of that kind.
+        let scopes =
+            scopes.filter(|scope| !matches!(measure, Measure::Refused(_)) || *scope == Scope::CLUSTER);
+        let scopes = scopes
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .map(|scope| (scope, self.judged(measure, now, scope, explained)));
+        let alarming: Vec<_> = scopes.filter(|(_, calls)| measure.is_alarming(state, calls)).collect();
         let harm = |calls: &[&Ended]| calls.iter().filter(|call| measure.is_harmed(call)).count();
         let most = alarming.iter().map(|(_, calls)| harm(calls)).max()?;
         let explaining =

@@ -1,13 +1,18 @@
+use tandem_state::config::{DialRules, Tenant};
+use tandem_state::{Cause, Party};
+
 use super::*;
 
-const UNREACHABLE: Failure = Failure { cause: "unreachable", status: Some(503), is_doubtful: false };
-const NO_RATE: Failure = Failure { cause: "no_rate", status: None, is_doubtful: true };
+const UNREACHABLE: Failure = Failure { cause: "unreachable", status: Some(503), blame: Blame::Provider };
+const NO_RATE: Failure = Failure { cause: "no_rate", status: None, blame: Blame::Unclear };
+const NO_CREDIT: Failure = Failure { cause: "no_credit", status: None, blame: Blame::Tenant };
 
 /// Calls of three tenants at three nodes over two trunks, one a second.
 #[derive(Default)]
 struct Traffic {
     calls: RecentCalls,
     second: u64,
+    state: State,
 }
 
 impl Traffic {
@@ -19,6 +24,7 @@ impl Traffic {
             tenant,
             parties,
             is_answered: failure.is_none(),
+            is_outbound: failure.is_some() || !trunk.is_empty(),
             emergency: None,
             failure,
             silence: None,
@@ -37,7 +43,7 @@ impl Traffic {
     }
 
     fn alerts(&mut self) -> Vec<Alert> {
-        self.calls.alerts(&State::default(), ClusterTime(self.second * 1_000))
+        self.calls.alerts(&self.state, ClusterTime(self.second * 1_000))
     }
 
     fn subjects(&mut self) -> Vec<String> {
@@ -114,4 +120,129 @@ fn a_repaired_nodes_failures_are_not_blamed_on_a_quiet_trunk() {
     traffic.second += 120;
     (0..10).for_each(|_| traffic.call((2, "a"), 1, None));
     assert_eq!(traffic.subjects(), [""; 0]);
+}
+
+fn refused(number: String, cause: Cause) -> Cdr {
+    let [from, to] = ["101".to_owned(), number].map(|number| Party { number, name: String::new() });
+    Cdr {
+        id: String::new(),
+        interaction: Default::default(),
+        call: CallId(1),
+        attempt: 1,
+        tenant: TenantId(1),
+        direction: CallDirection::Outbound,
+        from,
+        to,
+        start: ClusterTime(0),
+        answer: None,
+        end: ClusterTime(0),
+        duration_s: 0,
+        billed_s: 0,
+        cost: None,
+        currency: String::new(),
+        cause,
+        trunk: String::new(),
+        node: NodeId(1),
+        epoch: Default::default(),
+        quality: None,
+        charge: None,
+        carriers: Vec::new(),
+        carrier_cost: None,
+        faults: Vec::new(),
+        endpoints: Vec::new(),
+        verification: None,
+        summary: None,
+        account_code: String::new(),
+    }
+}
+
+impl Traffic {
+    /// Its tenants are in the UK.
+    fn of_tenants(count: u32) -> Traffic {
+        let mut traffic = Traffic::default();
+        for id in 1..=count {
+            let dial_rules = Some(DialRules { country: "44".into(), ..DialRules::default() });
+            let tenant = Tenant { name: format!("t{id}"), dial_rules, ..Tenant::default() };
+            traffic
+                .state
+                .common
+                .edit()
+                .0
+                .tenants
+                .insert((TenantId(id), tenant.name.clone()), Arc::new(tenant));
+        }
+
+        traffic
+    }
+
+    /// The first tenant calls ten numbers that begin with `prefix`.
+    fn refuse(mut self, prefix: &str, cause: Cause) -> Vec<String> {
+        for last in 0..10 {
+            self.calls.add(&self.state, &[&refused(format!("{prefix}{last}"), cause)]);
+        }
+        self.alerts().into_iter().map(|alert| alert.message).collect()
+    }
+}
+
+#[test]
+fn domestic_calls_without_a_rate_or_a_carrier_raise_the_alert_also_for_one_tenant() {
+    for (cause, name) in [
+        (Cause::NoRate, "no_rate"),
+        (Cause::BelowCost, "below_cost"),
+        (Cause::UnknownNumber, "unknown_number"),
+    ] {
+        let messages = Traffic::of_tenants(4).refuse("+44163296011", cause);
+        assert!(messages.len() == 1 && messages[0].ends_with(&format!("`{name}`.")), "{messages:?}");
+        for wrong in ["+3363296011", "+44909879011", "19"] {
+            assert_eq!(Traffic::of_tenants(4).refuse(wrong, cause), [""; 0], "{wrong}");
+        }
+    }
+}
+
+#[test]
+fn refusals_that_a_tenant_can_cause_raise_the_alert_if_they_hit_most_calls_and_tenants() {
+    let subjects = |fails: fn(u64, u32) -> bool| {
+        Traffic::of_tenants(4).run(|node, _, tenant| fails(node, tenant).then_some(NO_CREDIT))
+    };
+    assert_eq!(subjects(|_, _| true), ["cluster"]);
+    assert_eq!(subjects(|_, tenant| tenant < 3), [""; 0]);
+    assert_eq!(subjects(|node, _| node == 1), [""; 0]);
+    for cause in
+        [Cause::NoCredit, Cause::ClassNotAllowed, Cause::PhoneDenied, Cause::LimitReached, Cause::Forbidden]
+    {
+        assert_eq!(Traffic::of_tenants(1).refuse("+44163296011", cause).len(), 1, "{cause:?}");
+        assert_eq!(Traffic::of_tenants(2).refuse("+44163296011", cause).len(), 0, "{cause:?}");
+    }
+}
+
+#[test]
+fn many_internal_calls_do_not_hide_that_every_outbound_call_fails() {
+    for failure in [NO_RATE, NO_CREDIT] {
+        let mut traffic = Traffic::of_tenants(3);
+        for turn in 0..60 {
+            traffic.call((1, ""), turn / 5 % 3 + 1, (turn % 5 == 0).then_some(failure));
+        }
+        let alerts = traffic.alerts();
+        assert!(
+            alerts.len() == 1 && alerts[0].message.starts_with("12 of the last 12 outbound calls"),
+            "{alerts:?}"
+        );
+    }
+}
+
+#[test]
+fn a_trunk_that_fails_beside_a_node_gets_an_alert_of_its_own() {
+    let mut traffic = Traffic::default();
+    assert_eq!(traffic.run(|node, _, _| (node == 2).then_some(UNREACHABLE)), [name(2)]);
+    traffic.second += 60;
+    for turn in 0..15 {
+        let node = turn % 3 + 1;
+        traffic.call((node, "a"), 1, Some(UNREACHABLE));
+        traffic.call((node, "b"), 1, (node == 2).then_some(UNREACHABLE));
+    }
+    assert_eq!(
+        [traffic.subjects(), traffic.subjects()],
+        [[name(2), "a".to_owned()], [name(2), "a".to_owned()]]
+    );
+    assert_eq!(traffic.run(|_, _, _| Some(UNREACHABLE)).last().unwrap(), "cluster");
 }
