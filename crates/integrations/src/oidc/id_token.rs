@@ -2,7 +2,10 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use jsonwebtoken::{Algorithm, DecodingKey, crypto};
+use ring::signature::{
+    ECDSA_P256_SHA256_FIXED, RSA_PKCS1_2048_8192_SHA256, RSA_PSS_2048_8192_SHA256, RsaPublicKeyComponents,
+    UnparsedPublicKey,
+};
 use serde_json::Value;
 
 use super::{quoted, text};
@@ -10,7 +13,8 @@ use crate::RemoteError;
 
 /// The tolerated difference between the clocks.
 const LEEWAY_S: f64 = 60.0;
-const ALGORITHMS: [Algorithm; 3] = [Algorithm::RS256, Algorithm::PS256, Algorithm::ES256];
+/// Each accepted algorithm, with the family of its keys.
+const ALGORITHMS: [(&str, &str); 3] = [("RS256", "RSA"), ("PS256", "RSA"), ("ES256", "EC")];
 /// Bounds the signature checks for one token.
 const KEYS_TRIED_MAX: usize = 16;
 
@@ -50,40 +54,40 @@ fn signing_keys(keys: &Value) -> impl Iterator<Item = &Value> {
 
 /// The claims of a token that one of the keys has signed.
 fn signed_claims(token: &str, keys: &Value) -> Result<Value, RemoteError> {
-    // The library's header type drops `crit`, and cannot name an unknown algorithm.
     let header = token.split_once('.').and_then(|(part, _)| serde_json::from_slice(&decode(part)?).ok());
     let header: Value = header.ok_or("the server sent no valid ID token")?;
     let (name, id) = (text(&header, "alg"), text(&header, "kid"));
-    let algorithm =
-        name.parse::<Algorithm>().ok().filter(|one| ALGORITHMS.contains(one) && header.get("crit").is_none());
-    let algorithm = algorithm.ok_or_else(|| {
+    let algorithm = ALGORITHMS.into_iter().find(|(known, _)| *known == name && header.get("crit").is_none());
+    let (_, family) = algorithm.ok_or_else(|| {
         format!("the ID token is signed with {}; choose RS256, PS256 or ES256", quoted(name))
     })?;
-    // The library's `decode` refuses padding, so it only checks the signature, with a key of the algorithm's family.
-    let family = if algorithm == Algorithm::ES256 { "EC" } else { "RSA" };
     let (signed, signature) = token.trim_end_matches('=').rsplit_once('.').unwrap_or_default();
     let fits = |key: &&Value| ["", text(key, "kid")].contains(&id) && ["", name].contains(&text(key, "alg"));
     let candidates = signing_keys(keys).filter(fits).filter(|key| text(key, "kty") == family);
-    let has_signed =
-        |key: DecodingKey| crypto::verify(signature, signed.as_bytes(), &key, algorithm).unwrap_or(false);
-    if !candidates.take(KEYS_TRIED_MAX).filter_map(public_key).any(has_signed) {
+    let signature = decode(signature).unwrap_or_default();
+    let has_signed = |key| verify_signature(name, key, signed.as_bytes(), &signature).is_some();
+    if !candidates.take(KEYS_TRIED_MAX).any(has_signed) {
         return Err("the ID token's signature matches none of the server's keys".into());
     }
     let claims = signed.split_once('.').and_then(|(_, part)| serde_json::from_slice(&decode(part)?).ok());
     Ok(claims.ok_or("the server sent no valid ID token")?)
 }
 
-fn public_key(key: &Value) -> Option<DecodingKey> {
-    let part = |name: &str| text(key, name).trim_end_matches('=');
-    match text(key, "kty") {
-        "RSA" => {
-            // Some servers write a leading zero, which `ring` refuses.
-            let n: Vec<u8> = decode(part("n"))?.into_iter().skip_while(|byte| *byte == 0).collect();
-            Some(DecodingKey::from_rsa_raw_components(&n, &decode(part("e"))?))
+/// Verifies a signature by one of [`ALGORITHMS`], with a key of its family (RFC 7518 sections 3 and 6).
+fn verify_signature(algorithm: &str, key: &Value, signed: &[u8], signature: &[u8]) -> Option<()> {
+    let part = |name: &str| decode(text(key, name));
+    let scheme = match algorithm {
+        "RS256" => &RSA_PKCS1_2048_8192_SHA256,
+        "PS256" => &RSA_PSS_2048_8192_SHA256,
+        _ => {
+            // An uncompressed point (SEC 1 section 2.3.3).
+            let point = [vec![4], part("x")?, part("y")?].concat();
+            return UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, point).verify(signed, signature).ok();
         }
-        "EC" => DecodingKey::from_ec_components(part("x"), part("y")).ok(),
-        _ => None,
-    }
+    };
+    // Some servers write a leading zero, which `ring` refuses.
+    let n: Vec<u8> = part("n")?.into_iter().skip_while(|byte| *byte == 0).collect();
+    RsaPublicKeyComponents { n, e: part("e")? }.verify(scheme, signed, signature).ok()
 }
 
 fn wrong_claim(claims: &Value, expected: &Expected<'_>) -> Option<&'static str> {

@@ -2,14 +2,16 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use ring::error::Unspecified;
 use ring::rand::SystemRandom;
-use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _, RsaKeyPair};
-use serde_json::Value;
+use ring::signature::{
+    ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _, RSA_PKCS1_SHA256, RsaKeyPair,
+};
+use serde_json::{Value, json};
 use tandem_state::config::{PushKeys, PushKind, Secret};
 
 use crate::RemoteError;
-use crate::der::{content, elements, pem_block, pem_blocks};
+use crate::der::{pem_block, pem_blocks};
 
 /// Why a push service has no usable private key.
 #[derive(Debug, thiserror::Error)]
@@ -57,26 +59,38 @@ fn rsa(pem: &Secret) -> Result<RsaKeyPair, KeyError> {
 
 /// With a `key_id`, the header has the form that APNs documents, without `typ`.
 pub(super) fn es256(key: &Secret, key_id: Option<&str>, claims: &Value) -> Result<String, RemoteError> {
-    let (kid, typ) = (key_id.map(str::to_owned), key_id.is_none().then(|| "JWT".to_owned()));
-    sign(&EncodingKey::from_ec_der(&der(key)), &Header { kid, typ, ..Header::new(Algorithm::ES256) }, claims)
+    let header =
+        key_id.map_or(json!({"typ": "JWT", "alg": "ES256"}), |kid| json!({"alg": "ES256", "kid": kid}));
+    let key = p256(key).map_err(unusable)?;
+    token(&header, claims, |input| Ok(key.sign(&SystemRandom::new(), input)?.as_ref().to_vec()))
 }
 
 pub(super) fn rs256(key: &Secret, claims: &Value) -> Result<String, RemoteError> {
-    // The library takes PKCS #1, which is the third element of PKCS #8.
-    let pkcs8 = der(key);
-    let (_, pkcs1) = elements(content(&pkcs8)).nth(2).unwrap_or_default();
-    sign(&EncodingKey::from_rsa_der(pkcs1), &Header::new(Algorithm::RS256), claims)
+    let key = rsa(key).map_err(unusable)?;
+    token(&json!({"typ": "JWT", "alg": "RS256"}), claims, |input| {
+        let mut signature = vec![0; key.public().modulus_len()];
+        key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), input, &mut signature).map(|()| signature)
+    })
 }
 
-fn sign(key: &EncodingKey, header: &Header, claims: &Value) -> Result<String, RemoteError> {
-    jsonwebtoken::encode(header, claims, key)
-        .map_err(|error| format!("cannot sign with the private key: {error}").into())
+/// The compact form of a signed token (RFC 7515 section 7.1).
+fn token(
+    header: &Value,
+    claims: &Value,
+    sign: impl FnOnce(&[u8]) -> Result<Vec<u8>, Unspecified>,
+) -> Result<String, RemoteError> {
+    let input = [header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+    let signature = sign(input.as_bytes()).map_err(|_| unusable(KeyError::NoRandomness))?;
+    Ok(format!("{input}.{}", URL_SAFE_NO_PAD.encode(signature)))
+}
+
+fn unusable(error: KeyError) -> RemoteError {
+    format!("cannot sign with the private key: {error}").into()
 }
 
 #[cfg(test)]
 mod tests {
     use ring::signature::{ECDSA_P256_SHA256_FIXED, UnparsedPublicKey};
-    use serde_json::json;
 
     use super::*;
 

@@ -50,9 +50,6 @@ impl Signer {
     }
 
     /// The keys of `claims` must be sorted (RFC 8225 section 9).
-    ///
-    /// `jsonwebtoken` cannot make this token. Its header has no `ppt` and no sorted keys, and it reads a key only in
-    /// PKCS #8, while a profile's key may be in SEC 1.
     fn sign(&self, ppt: &str, claims: &Value) -> Option<String> {
         let header = json!({"alg": "ES256", "ppt": ppt, "typ": "passport", "x5u": self.x5u});
         let signed = [&header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");

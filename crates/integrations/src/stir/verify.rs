@@ -182,8 +182,6 @@ fn check_passport(
     if !path.iter().skip(1).all(|der| parse(der).is_some_and(|ca| certificate::may_delegate(&ca, number))) {
         return Err(untrusted("the TNAuthList of one of its CAs does not cover the number"));
     }
-    // `jsonwebtoken` drops `ppt` from a header, so the PASSporT is parsed without it. Its check of a bare
-    // signature is this very call of `ring`, with the signature in Base64 again.
     let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, certificate::public_key(&signer));
     key.verify(passport.signed.as_bytes(), &passport.signature)
         .map_err(|_| VerificationResult::BadSignature)?;

@@ -3,6 +3,9 @@
 //! Handshakes run on a dedicated thread, because each takes milliseconds of CPU that would delay a media worker.
 //! Workers forward DTLS datagrams from addresses that ICE has validated, and send the responses.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::HashMap;
 use std::io;
 use std::net::SocketAddr;
@@ -76,22 +79,37 @@ pub(super) fn start(
     workers: Vec<WorkerHandle>,
     events: Sender<Event>,
 ) -> io::Result<()> {
-    let groups = [NamedGroup::X25519, NamedGroup::Secp256r1];
-    let config =
-        Config::builder().kx_groups(&groups).with_crypto_provider(rust_crypto::default_provider()).build();
-    let config = Arc::new(config.map_err(io::Error::other)?);
-    let certificates =
-        identities.map(|one| DtlsCertificate { certificate: one.certificate, private_key: one.key });
-    let mut server = DtlsServer { config, certificates, workers, events, open: HashMap::new() };
-    std::thread::Builder::new().name("dtls".to_owned()).spawn(move || server.run(&datagrams)).map(drop)
+    let mut server = DtlsServer::new(identities)?;
+    let deliver = move |action| match action {
+        Action::Send { key: (session, end), packet, to } => {
+            if let Some(worker) = workers.get(session.worker(workers.len())) {
+                worker.send(Control::Send { session, end, packet, to });
+            }
+        }
+        Action::Report(event) => {
+            if events.try_send(event).is_err() {
+                // The browser is expected to start again when it receives no media.
+                tracing::warn!("the keys of a DTLS handshake were dropped: the event queue is full");
+            }
+        }
+    };
+    std::thread::Builder::new()
+        .name("dtls".to_owned())
+        .spawn(move || server.run(&datagrams, deliver))
+        .map(drop)
+}
+
+/// A request of the handshakes to their thread.
+enum Action {
+    Send { key: (SessionId, EndId), packet: Vec<u8>, to: SocketAddr },
+    Report(Event),
 }
 
 struct DtlsServer {
     config: Arc<Config>,
     certificates: [DtlsCertificate; 2],
-    workers: Vec<WorkerHandle>,
-    events: Sender<Event>,
     open: HashMap<(SessionId, EndId), Handshake>,
+    actions: Vec<Action>,
 }
 
 /// The state of one handshake.
@@ -100,13 +118,25 @@ struct Handshake {
     to: SocketAddr,
     /// SHA-256 of the browser's certificate.
     certificate: Option<[u8; 32]>,
+    /// The browser's random value, which tells a new handshake from a repeated ClientHello.
+    random: Option<[u8; 32]>,
     is_done: bool,
     until: Instant,
     due: Instant,
 }
 
 impl DtlsServer {
-    fn run(&mut self, datagrams: &Receiver<DtlsDatagram>) {
+    fn new(identities: [Identity; 2]) -> io::Result<DtlsServer> {
+        let groups = [NamedGroup::X25519, NamedGroup::Secp256r1];
+        let config =
+            Config::builder().kx_groups(&groups).with_crypto_provider(rust_crypto::default_provider());
+        let config = Arc::new(config.build().map_err(io::Error::other)?);
+        let certificates =
+            identities.map(|one| DtlsCertificate { certificate: one.certificate, private_key: one.key });
+        Ok(DtlsServer { config, certificates, open: HashMap::new(), actions: Vec::new() })
+    }
+
+    fn run(&mut self, datagrams: &Receiver<DtlsDatagram>, deliver: impl Fn(Action)) {
         loop {
             let now = Instant::now();
             let due = self.open.values().map(|open| open.due.min(open.until)).min();
@@ -117,14 +147,15 @@ impl DtlsServer {
                 Err(RecvTimeoutError::Disconnected) => return,
             }
             self.on_timeout(Instant::now());
+            self.actions.drain(..).for_each(&deliver);
         }
     }
 
     fn on_datagram(&mut self, now: Instant, received: DtlsDatagram) {
         let DtlsDatagram { session, end, from, datagram, uses_second_certificate } = received;
         let key = (session, end);
-        let is_restart = self.open.get(&key).is_some_and(|open| open.is_done && is_client_hello(&datagram));
-        if is_restart {
+        let random = client_random(&datagram);
+        if self.open.get(&key).is_some_and(|open| open.is_done && random.is_some() && random != open.random) {
             self.open.remove(&key);
         }
         if !self.open.contains_key(&key) && (self.open.len() >= HANDSHAKES_MAX || !is_client_hello(&datagram))
@@ -137,11 +168,12 @@ impl DtlsServer {
             dtls: Dtls::new_auto(Arc::clone(&self.config), certificate.clone(), now),
             to: from,
             certificate: None,
+            random,
             is_done: false,
             until: now + LIFETIME,
             due: now,
         });
-        open.to = from;
+        (open.to, open.random) = (from, open.random.or(random));
         let result = open.dtls.handle_timeout(now).and_then(|()| open.dtls.handle_packet(&datagram));
         self.drain_output(key, result);
     }
@@ -164,10 +196,7 @@ impl DtlsServer {
         loop {
             match open.dtls.poll_output(&mut out) {
                 Output::Packet(packet) => {
-                    let command = Control::Send { session, end, packet: packet.to_vec(), to: open.to };
-                    if let Some(worker) = self.workers.get(session.worker(self.workers.len())) {
-                        worker.send(command);
-                    }
+                    self.actions.push(Action::Send { key, packet: packet.to_vec(), to: open.to })
                 }
                 Output::BufferTooSmall { needed } => out.resize(needed, 0),
                 Output::Timeout(due) => {
@@ -182,11 +211,7 @@ impl DtlsServer {
                         tracing::warn!(%profile, "a browser negotiated an unsupported SRTP profile");
                         continue;
                     };
-                    let event = Event::Handshake { session, end, certificate, keys };
-                    if self.events.try_send(event).is_err() {
-                        // The browser is expected to start again when it receives no media.
-                        tracing::warn!("the keys of a DTLS handshake were dropped: the event queue is full");
-                    }
+                    self.actions.push(Action::Report(Event::Handshake { session, end, certificate, keys }));
                 }
                 _ => {}
             }
@@ -201,6 +226,13 @@ impl DtlsServer {
 /// Whether this is a ClientHello: record type 22, epoch 0, handshake type 1 (RFC 6347 section 4.2.2).
 pub(super) fn is_client_hello(datagram: &[u8]) -> bool {
     datagram.first() == Some(&22) && datagram.get(3..5) == Some(&[0, 0]) && datagram.get(13) == Some(&1)
+}
+
+/// The random value of a ClientHello, if this is its first fragment. It follows the headers of the record and of the
+/// message, and the version.
+fn client_random(datagram: &[u8]) -> Option<[u8; 32]> {
+    let is_first = is_client_hello(datagram) && datagram.get(19..22) == Some(&[0; 3]);
+    datagram.get(27..).filter(|_| is_first)?.first_chunk().copied()
 }
 
 /// Derives the SRTP keys. The browser is always the DTLS client.
