@@ -5,6 +5,7 @@
 
 mod endpoint;
 mod g722;
+mod g729;
 mod opus;
 
 pub use self::endpoint::Endpoint;
@@ -74,6 +75,7 @@ pub(crate) enum Decoder {
     G711(Law),
     G722(Box<G722>, Box<Resampler>),
     Opus(opus::Decoder, Box<Resampler>),
+    G729(g729::Decoder),
 }
 
 /// Encodes samples to RTP payloads. A resampler exists while the frames are in the other band.
@@ -100,6 +102,11 @@ impl Decoder {
         }
     }
 
+    /// The decoder of a codec that Tandem cannot encode, and so only relays.
+    pub(crate) fn of_relayed(codec: &Codec) -> Option<Decoder> {
+        g729::Decoder::of(codec).map(Decoder::G729)
+    }
+
     /// Decodes one payload, replacing the contents of `audio`.
     pub(crate) fn decode(&mut self, payload: &[u8], audio: &mut Decoded) {
         audio.clear();
@@ -107,6 +114,7 @@ impl Decoder {
         let payload = payload.get(..FRAMES_MAX * FRAME).unwrap_or(payload);
         let resampler = match self {
             Decoder::G711(law) => return narrow.extend(payload.iter().map(|octet| law.decode(*octet))),
+            Decoder::G729(decoder) => return decoder.decode(payload, narrow),
             Decoder::G722(decoder, resampler) => {
                 wide.extend(payload.iter().flat_map(|octet| decoder.decode(*octet)));
                 resampler

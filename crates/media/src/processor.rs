@@ -104,6 +104,11 @@ pub(crate) trait Processor: Debug + Send {
     /// Handles a packet received at any end of the session.
     fn on_packet(&mut self, _packet: DecodedPacket<'_>, _events: &mut VecDeque<Event>) {}
 
+    /// Whether it records or streams the parties' audio. Only then is a codec decoded that Tandem otherwise relays.
+    fn is_listener(&self) -> bool {
+        false
+    }
+
     /// Returns the next frame that is due. Call every 20 ms until it returns `None`.
     fn poll_frame(&mut self, _now_us: u64, _events: &mut VecDeque<Event>) -> Option<Frame> {
         None

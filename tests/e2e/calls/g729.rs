@@ -1,4 +1,4 @@
-//! Tandem has no G.729 codec, and relays it between parties that have.
+//! Tandem cannot encode G.729, and relays it between parties that have it.
 
 use std::net::{SocketAddrV4, UdpSocket};
 use std::time::Duration;

@@ -46,6 +46,10 @@ impl CallRecorder {
 }
 
 impl Processor for CallRecorder {
+    fn is_listener(&self) -> bool {
+        true
+    }
+
     /// The recording continues when a handover replaces one of its ends.
     fn update(&mut self, plan: &ProcessorPlan) -> bool {
         match plan {

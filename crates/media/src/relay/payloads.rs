@@ -3,7 +3,7 @@
 
 use crate::band::Band;
 use crate::codec::Coding;
-use crate::plan::PayloadType;
+use crate::plan::{Codec, PayloadType};
 use crate::processor::PayloadKind;
 
 /// The clock rate assumed if no payload types were negotiated.
@@ -47,9 +47,13 @@ impl Payloads {
         }
     }
 
-    /// The codec of a payload type, if Tandem can decode it.
+    pub(super) fn codec(&self, number: u8) -> Option<&Codec> {
+        Some(&self.negotiated.iter().find(|negotiated| negotiated.number == number)?.codec)
+    }
+
+    /// The codec of a payload type, if Tandem can encode and decode it.
     pub(super) fn coding(&self, number: u8) -> Option<Coding> {
-        Coding::of(&self.negotiated.iter().find(|negotiated| negotiated.number == number)?.codec)
+        Coding::of(self.codec(number)?)
     }
 
     /// The payload type for generated audio: the first negotiated one that Tandem can encode.

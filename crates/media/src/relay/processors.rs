@@ -166,16 +166,18 @@ impl Relay {
     pub(super) fn feed_processors(&mut self, id: EndId, header: Header, packet: &[u8]) {
         let mut audio = std::mem::take(&mut self.decoded);
         audio.clear();
+        let has_listener = self.processors.iter().any(|processor| processor.is_listener());
         let Some(end) = self.end_mut(id) else { return };
         let (number, payload) = (header.payload_type, packet::payload(packet));
         let audio_coding = end.payloads.coding(number);
-        if let Some(coding) = audio_coding {
-            if end.decoder.as_ref().is_none_or(|(known, _)| *known != number) {
-                end.decoder = Some((number, Decoder::new(coding)));
+        let decoder = if audio_coding.is_some() || has_listener { end.decoder_for(number) } else { None };
+        let kind = match decoder {
+            Some(decoder) => {
+                decoder.decode(payload, &mut audio);
+                PayloadKind::Audio
             }
-            end.decoder.iter_mut().for_each(|(_, decoder)| decoder.decode(payload, &mut audio));
-        }
-        let kind = audio_coding.map_or_else(|| end.payloads.kind(number), |_| PayloadKind::Audio);
+            None => end.payloads.kind(number),
+        };
         let time = header.timestamp / audio_coding.map_or(1, Coding::ticks_per_sample);
         let decoded =
             DecodedPacket { end: id, time, payload, samples: &audio.narrow, wide: &audio.wide, kind };
@@ -196,6 +198,16 @@ fn recorder_with_mix(plan: &ProcessorPlan, plans: &[ProcessorPlan]) -> Option<Pr
 }
 
 impl End {
+    /// `None` if the payload type is no audio that Tandem can decode.
+    fn decoder_for(&mut self, number: u8) -> Option<&mut Decoder> {
+        if self.decoder.as_ref().is_none_or(|(known, _)| *known != number) {
+            let codec = self.payloads.codec(number)?;
+            let decoder = Coding::of(codec).map(Decoder::new).or_else(|| Decoder::of_relayed(codec))?;
+            self.decoder = Some((number, decoder));
+        }
+        self.decoder.as_mut().map(|(_, decoder)| decoder)
+    }
+
     pub(super) fn encode(&mut self, codec: (u8, Coding), samples: &Pcm, out: &mut [u8]) -> usize {
         self.encoder_for(codec).encode(samples, out)
     }

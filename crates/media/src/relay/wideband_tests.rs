@@ -237,3 +237,27 @@ fn a_recording_of_a_barge_has_one_party_and_all_that_it_hears() {
         assert_eq!((has_voices(1 - mixed), has_voices(mixed)), ([true, false, false], [false, true, true]));
     }
 }
+
+#[test]
+fn a_party_that_has_only_g729_is_recorded() {
+    // One second of 700 Hz at the level of `tone`, from the encoder of bcg729.
+    let encoded = include_bytes!("../../../../tests/data/tone-700.g729");
+    let g729 = || Party { payload: PayloadType::new(18, "G729", 8_000), ..Party::new("PCMU", 0.0) };
+    let mut relay =
+        session(&[g729(), g729()], vec![ProcessorPlan::CallRecorder { of: [A, B], recording: 1 }]);
+    for (number, frames) in (0..).zip(encoded.chunks(20)) {
+        let (mut bytes, timestamp) = ([&[0x80; HEADER_LEN], frames].concat(), u32::from(number) * 160);
+        packet::write(
+            Header { marker: false, payload_type: 18, sequence: number, timestamp, ssrc: 1 },
+            &mut bytes,
+        );
+        relay.handle_rtp(time(number), A, address(), &bytes).unwrap();
+        assert!(relay.poll_packet(time(number), &mut [0; 512]).is_none());
+    }
+    relay.finish_processors();
+    let recorded = |event| if let Event::Recorded { audio, .. } = event { Some(audio) } else { None };
+    let pieces = Vec::from_iter(std::iter::from_fn(|| relay.poll_event()).filter_map(recorded));
+    let Audio { band, samples } = Track::join(&pieces).to_audio();
+    let level = level(&Vec::from_iter(samples.iter().step_by(2).copied()), band, 700.0);
+    assert!((0.6..1.2).contains(&level), "{level}");
+}
