@@ -53,7 +53,7 @@ const FILES: [(&str, &[&str]); 4] = [
 /// Each time that the open version stores, by what a step of cluster time does to it.
 const TIMES: [(&str, &[&str]); 2] = [
     ("`Subject::shift_times` or `config/shift.rs` moves it", &[]),
-    ("it stays, as a record of the past or a date of the calendar", &[]),
+    ("it stays, as a record of the past or a date of the calendar", &["Erasure.imported_until"]),
 ];
 
 /// Each field of the open version whose example is a phone number, by what happens if that number does not exist.

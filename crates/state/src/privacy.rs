@@ -8,6 +8,7 @@ mod blank;
 mod erasure;
 mod expiry;
 mod holdings;
+mod imported;
 pub mod legacy;
 mod person;
 pub(crate) mod retention;
@@ -34,6 +35,7 @@ pub use erasure::Erasure;
 pub use expiry::{Expiry, Floor};
 pub use holdings::Holdings;
 pub(crate) use holdings::without_person;
+pub use imported::DueImports;
 pub use person::Person;
 pub use retention::{RetainedData, Retention};
 pub use trace::TraceScope;
@@ -90,6 +92,9 @@ pub enum PrivacyAction {
     Complete(#[n(1)] u64),
     #[n(4)]
     Expire(#[n(1)] Expiry),
+    /// Blanks the imported records that are older than the retention time.
+    #[n(5, since = 7)]
+    ExpireImports,
 }
 
 impl From<PrivacyAction> for Command {
@@ -132,6 +137,7 @@ impl State {
             PrivacyAction::Report(id, digests) => self.privacy.report_erasure(step, *id, digests),
             PrivacyAction::Complete(id) => self.privacy.complete_erasure(step, *id),
             PrivacyAction::Expire(expiry) => self.expire_records(step, expiry),
+            PrivacyAction::ExpireImports => self.expire_imports(step),
         }
     }
 }

@@ -296,6 +296,12 @@ impl Imports {
         self.member(tenant).is_some_and(|member| member.ledger.is_some())
     }
 
+    /// The tenants whose records have come from another cluster, each with the time of its import's last step.
+    pub(crate) fn arrivals(&self) -> impl Iterator<Item = (TenantId, ClusterTime)> {
+        let foreign = self.all.values().filter(|one| !one.is_restore());
+        foreign.flat_map(|one| one.members.iter().map(|member| (member.id, one.touched)))
+    }
+
     /// By tenant, the cost of its imported CDRs and SMS less its imported ledger entries for them.
     pub fn unmatched_costs(&self) -> BTreeMap<TenantId, Money> {
         let mut sums: BTreeMap<TenantId, Money> = BTreeMap::new();

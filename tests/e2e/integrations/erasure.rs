@@ -8,11 +8,11 @@ use serde_json::{Value, json};
 
 use crate::support::baresip::Baresip;
 use crate::support::chat::ChatUser;
-use crate::support::demo::{Account, ChildGuard, Demo, tandem};
+use crate::support::demo::{Account, ChildGuard, Demo, clock_offset, tandem};
 use crate::support::phone::Phone;
 use crate::support::speech::hang_up_after;
 use crate::support::talk::ConnectedCall;
-use crate::support::{SOON, eventually, subnet};
+use crate::support::{SOON, eventually, scratch, subnet};
 
 const LONG: Duration = Duration::from_secs(90);
 const NAME: &str = "Zelda Quimby";
@@ -266,4 +266,38 @@ fn old_records_expire_on_every_disk_but_wait_for_their_feed() {
         demo.doctor_finding(4, 4, "books").filter(|found| found.1.contains("agree"))
     });
     assert_eq!(restored_cdrs(&demo), demo.json(4, &["cdrs", "--tenant", "acme"]));
+}
+
+/// The archive is of release 1.0.0, and has one inbound call.
+#[test]
+fn an_imported_cdr_loses_its_numbers_at_its_retention_time_although_a_younger_one_precedes_it() {
+    let (net, file) =
+        (subnet(), concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/released/format-6-called.tandem"));
+    let dir = scratch(&format!("demo-{net}"));
+    let extension = json!({"number": "101", "password": "a-long-one-please"});
+    let globex = json!({"name": "globex", "domain": "globex.example", "extensions": [extension]});
+    let setup = json!({"tenants": [globex], "retention": [{"name": "cdrs", "keep": "30d"}]});
+    std::fs::write(dir.join("apply.yaml"), setup.to_string()).unwrap();
+    let offset = 1_799_088_400 + 40 * 86_400 - jiff::Timestamp::now().as_second();
+    let demo = Demo::start_with_env(net, dir, &clock_offset(&format!("{offset:+}s")));
+    let [tenant, domain, number, password] =
+        ["globex", "globex.example", "101", "a-long-one-please"].map(String::from);
+    dial_out(&demo, &Account { tenant, domain, number, password }, OUTSIDE);
+    let settings = [
+        format!("TANDEM_API=http://127.0.{net}.1:8080"),
+        "TANDEM_PASSPHRASE=a passphrase for the archive".to_owned(),
+    ];
+    let (code, _, error) = demo.cli_with_env(&settings, &["tenant", "import", file]);
+    assert_eq!(code, 0, "{error}");
+    assert!(json!(demo.items(1, CDRS)).to_string().contains("1632960111"));
+    // A changed rule is applied at once, and not with the next hour.
+    demo.apply(&json!({"retention": [{"name": "cdrs", "keep": "31d"}]}));
+    for node in 1..=3 {
+        eventually(LONG, "a clean archive", || {
+            files_with(&demo, &format!("n{node}/data/archive"), &["1632960111"]).is_empty().then_some(())
+        });
+        assert_eq!(demo.items(node, CDRS)[0]["from"], "");
+    }
+    assert!(json!(demo.items(1, "/v1/tenants/globex/cdrs")).to_string().contains("2079460321"));
+    run(&demo, 1, &["cluster", "hash"]);
 }

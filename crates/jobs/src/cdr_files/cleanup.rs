@@ -280,17 +280,8 @@ mod tests {
 
     fn erasure() -> Erasure {
         let person = Person { tenant_name: "acme".into(), numbers: vec![DANA.into()], ..Person::default() };
-        let (tenant, position, files, reports, completed) = Default::default();
         // 2014-09-21T12:00:00Z
-        Erasure {
-            tenant,
-            at: ClusterTime(1_411_300_800_000),
-            position,
-            person: Some(person),
-            files,
-            reports,
-            completed,
-        }
+        Erasure { at: ClusterTime(1_411_300_800_000), person: Some(person), ..Erasure::default() }
     }
 
     #[test]

@@ -27,7 +27,8 @@ pub(super) fn delete(data: &Path, view: &State) -> io::Result<()> {
         Ok(first_piece(file)?
             .is_some_and(|piece| view.privacy.is_erased_audio(&view.calls, piece.tenant, &piece.audio)))
     })?;
-    delete_files(&data.join("fixtures"), &|file| Ok(file.is_file()))
+    let has_person = view.privacy.open_erasures().any(|(_, erasure)| erasure.imported_until.is_none());
+    delete_files(&data.join("fixtures"), &|file| Ok(has_person && file.is_file()))
 }
 
 fn delete_files(folder: &Path, is_erased: &dyn Fn(&Path) -> io::Result<bool>) -> io::Result<()> {
@@ -100,7 +101,7 @@ mod tests {
     fn with_erasure() -> State {
         let person = Some(Person { tenant: ACME, numbers: vec![DANA.into()], ..Person::default() });
         let (at, files, reports) = (ClusterTime(100), vec![FAX], Vec::new());
-        let erasure = Erasure { tenant: ACME, at, position: 1, person, files, reports, completed: None };
+        let erasure = Erasure { tenant: ACME, at, position: 1, person, files, reports, ..Erasure::default() };
         let mut state = State::default();
         state.privacy.edit().erasures.insert(1, Arc::new(erasure));
         state

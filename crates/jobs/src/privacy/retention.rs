@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tandem_cluster::archive::{ArchiveError, CdrFilter, CdrQuery};
 use tandem_integrations::RemoteError;
 use tandem_state::archive::Stream;
 use tandem_state::config::{ConfigChange, VoicemailMessage};
@@ -51,6 +52,9 @@ impl Privacy {
                 for stream in streams {
                     while self.expire_records(*stream).await? {}
                 }
+                if data == RetainedData::Cdrs {
+                    self.expire_imports().await?;
+                }
             }
         }
         self.postpone(Task::Expire(data, keep_ms), Duration::from_millis(keep_ms / STEPS).min(STEP_MAX));
@@ -72,6 +76,26 @@ impl Privacy {
         crate::commit(&self.cluster, PrivacyAction::Expire(expiry).into()).await?;
         metrics::counter!("tandem_archive_expired_total").increment(count);
         Ok(count >= tandem_cluster::archive::EXPIRY_RECORDS_MAX)
+    }
+
+    /// Starts an erasure of the imported records that are too old, if the index has such a CDR.
+    async fn expire_imports(&self) -> Result<(), RemoteError> {
+        let (archive, view) = (self.cluster.archive(), self.cluster.view());
+        let due = view.due_imports().filter(|_| view.privacy.open_erasures().next().is_none());
+        let has_any = move || {
+            for (tenant, times) in due.into_iter().flat_map(|due| due.tenants) {
+                let (tenant, since, until) = (Some(tenant), Some(times.start), Some(times.end));
+                let query = CdrQuery { tenant, since, until, limit: 1, ..CdrQuery::default() };
+                if !archive.search_cdrs(&query, &CdrFilter::default())?.items.is_empty() {
+                    return Ok(true);
+                }
+            }
+            Ok::<bool, ArchiveError>(false)
+        };
+        if blocking(has_any).await? {
+            crate::commit(&self.cluster, PrivacyAction::ExpireImports.into()).await?;
+        }
+        Ok(())
     }
 
     async fn expire_messages(&self, data: RetainedData) -> Result<bool, RemoteError> {

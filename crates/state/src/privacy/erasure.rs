@@ -19,7 +19,7 @@ use crate::tables::State;
 const ERASURES_MAX: u32 = 1_000;
 
 /// One erasure. Once it is complete, nothing in it identifies the person.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Erasure {
     #[n(1)]
     pub tenant: TenantId,
@@ -40,12 +40,26 @@ pub struct Erasure {
     /// The log position and the time of the completion.
     #[n(7)]
     pub completed: Option<(u64, ClusterTime)>,
+    /// Set for retention's erasure, whose person is nobody. It blanks the imported records from before this time.
+    #[n(8, since = 7)]
+    pub imported_until: Option<ClusterTime>,
 }
 
 impl Erasure {
+    pub(super) fn of(step: &ApplyStep<'_>, person: Person) -> Erasure {
+        let (tenant, at, position) = (person.tenant, step.now, step.position);
+        Erasure { tenant, at, position, person: Some(person), ..Erasure::default() }
+    }
+
     /// Blanks the person's data in a record. Returns whether the record changed.
     pub fn blank(&self, record: &mut ArchiveRecord) -> bool {
-        record.position <= self.position && self.person.as_ref().is_some_and(|person| person.blank(record))
+        let Some(person) = self.person.as_ref().filter(|_| record.position <= self.position) else {
+            return false;
+        };
+        match self.imported_until {
+            Some(until) => super::imported::blank(record, until),
+            None => person.blank(record),
+        }
     }
 
     pub fn reported_at(&self, node: NodeId) -> Option<ClusterTime> {
@@ -69,15 +83,18 @@ impl State {
         let files = remove_holdings(self, step, &person)?;
         let id = self.privacy.last_erasure().saturating_add(1);
         step.effects.push(Publication::Audit(format!("start erasure {id} in tenant {}", person.tenant_name)));
-        let (at, position, person) = (step.now, step.position, Some(person));
-        let erasure = Erasure { tenant, at, position, person, files, reports: Vec::new(), completed: None };
-        self.privacy.erasures.insert(id, Arc::new(erasure));
-        self.privacy.erasures.remove(&id.saturating_sub(ERASURES_MAX.into()));
-        Ok(Reply::Placed(id))
+        Ok(self.privacy.add_erasure(Erasure { files, ..Erasure::of(step, person) }))
     }
 }
 
 impl Privacy {
+    pub(super) fn add_erasure(&mut self, erasure: Erasure) -> Reply {
+        let id = self.last_erasure().saturating_add(1);
+        self.erasures.insert(id, Arc::new(erasure));
+        self.erasures.remove(&id.saturating_sub(ERASURES_MAX.into()));
+        Reply::Placed(id)
+    }
+
     /// The tenant's erasures that are open or less than a day old. Each makes every node read its whole archive.
     pub(crate) fn recent_erasures_of(&self, tenant: TenantId, now: ClusterTime) -> usize {
         let own = self.erasures.values().filter(|one| one.tenant == tenant);

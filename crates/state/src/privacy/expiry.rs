@@ -6,7 +6,6 @@ use tandem_encoding::Record;
 use super::{Digest, RetainedData};
 use crate::apply::ApplyStep;
 use crate::archive::{ArchivePayload, ArchiveRecord, Stream, StreamHead};
-use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, invalid};
 use crate::calls::{Calls, Cdr};
@@ -93,7 +92,7 @@ impl State {
             let is_needed = match &record.payload {
                 ArchivePayload::Cdr(cdr) => {
                     let awaits_crm = !is_overdue && unlogged.is_some_and(|next| record.seq >= next);
-                    record.seq >= unfed || awaits_crm || awaits_invoice(&self.common, &self.billing, cdr)
+                    record.seq >= unfed || awaits_crm || awaits_invoice(self, cdr)
                 }
                 ArchivePayload::Event(event) => !is_overdue && delivered.is_some_and(|last| event.id > last),
                 _ => false,
@@ -137,15 +136,17 @@ fn first_unfed_cdr(common: &Common, cursors: &Cursors) -> u64 {
     delivered.filter_map(|feed| cursors.feed_position(&feed.name)).min().unwrap_or(u64::MAX)
 }
 
-fn awaits_invoice(common: &Common, billing: &Billing, cdr: &Cdr) -> bool {
-    let is_open = |payer: TenantId| {
-        // Records expire in order, so a bill that may never come would keep those of all tenants.
-        let is_billed = common.tenant(payer).is_some() && !billing.is_bill_held(common, payer);
-        let account = billing.accounts().get(&payer).filter(|_| is_billed);
-        account
-            .is_some_and(|own| cdr.start >= own.closed_months.first().map_or(own.month_start, |one| one.from))
-    };
+fn awaits_invoice(state: &State, cdr: &Cdr) -> bool {
+    let is_open = |payer| uninvoiced_since(state, payer).is_some_and(|since| cdr.start >= since);
     cdr.payers().any(|(payer, cost)| cost.is_some() && is_open(payer))
+}
+
+/// The start of the payer's oldest month that is yet to be invoiced.
+pub(super) fn uninvoiced_since(state: &State, payer: TenantId) -> Option<ClusterTime> {
+    // Records expire in order, so a bill that may never come would keep those of all tenants.
+    let is_billed = state.tenant(payer).is_some() && !state.billing.is_bill_held(state, payer);
+    let account = state.billing.accounts().get(&payer).filter(|_| is_billed)?;
+    Some(account.closed_months.first().map_or(account.month_start, |one| one.from))
 }
 
 /// Moves the starts of file feeds, and the cursors of CRMs whose grace has ended, to the floor.

@@ -11,3 +11,8 @@ crate::before_version! { 6:
     /// An erasure deletes the person's SMS opt-out.
     pub fn lifts_opt_outs;
 }
+
+crate::before_version! { 7:
+    /// An imported record stays whole until all that were written before it have expired.
+    pub(super) fn keeps_imports;
+}

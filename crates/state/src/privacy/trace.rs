@@ -31,6 +31,9 @@ impl TraceScope {
     }
 
     pub fn of(common: &Common, erasure: &Erasure) -> TraceScope {
+        if erasure.imported_until.is_some() {
+            return TraceScope::new(ClusterTime(0), "", [].into_iter());
+        }
         let domain = common.tenant(erasure.tenant).map_or("", |tenant| tenant.domain.as_str());
         let dids = common.all_of::<Number>(erasure.tenant).map(|did| &did.number);
         let own = erasure.person.iter().flat_map(|person| &person.numbers);

@@ -310,3 +310,41 @@ fn a_restore_keeps_emergency_callbacks_and_the_history_of_alerts() {
     assert_eq!(cluster.state.emergency.calls().called_back_at(tenant, "+441"), ["101"]);
     assert_eq!(cluster.state.alert_log.open().count(), 1);
 }
+
+#[test]
+fn an_imported_cdr_loses_its_parties_at_its_own_retention_time() {
+    use crate::bounds::DAY_MS;
+    use crate::privacy::PrivacyAction;
+    let (source, mut target) = (Cluster::with_acme(1), Cluster::without_acme(2));
+    target.state.common.apply_version = 7;
+    let wait_until = |cluster: &mut Cluster, day| {
+        cluster.commit(Command::StepTime { to: ClusterTime(day * DAY_MS) }).unwrap();
+    };
+    wait_until(&mut target, 90);
+    target.import(&source.export(target.id, false));
+    let rule = Retention { name: "cdrs".into(), keep: "100d".parse().unwrap(), allow_short: false };
+    target.change(vec![ConfigChange::put("", rule)]);
+    let acme = target.acme();
+    target.state.billing.edit().accounts.get_mut(&acme).unwrap().month_start = ClusterTime(80 * DAY_MS);
+    assert_eq!(target.state.due_imports(), None);
+    wait_until(&mut target, 101);
+    assert_eq!(target.state.clone().at_version(6).due_imports(), None);
+    assert_eq!(target.state.due_imports().unwrap().tenants, [(acme, ClusterTime(0)..ClusterTime(DAY_MS))]);
+    target.commit(PrivacyAction::ExpireImports.into()).unwrap();
+
+    let erasure = &target.state.privacy.erasures()[&1];
+    let is_cdr = |record: &&ArchiveRecord| matches!(record.payload, ArchivePayload::Cdr(_));
+    let [mut own, mut imported] =
+        [&source, &target].map(|one| one.records.iter().find(is_cdr).unwrap().clone());
+    assert!(!erasure.blank(&mut own) && erasure.blank(&mut imported) && !erasure.blank(&mut imported));
+    let ArchivePayload::Cdr(cdr) = &imported.payload else { panic!() };
+    assert_eq!([&cdr.from, &cdr.to], [&party(""); 2]);
+
+    wait_until(&mut target, 105);
+    assert_eq!(target.state.due_imports(), None, "the next step is a twentieth of the time later");
+    wait_until(&mut target, 106);
+    assert_eq!(
+        target.state.due_imports().unwrap().tenants,
+        [(acme, ClusterTime(DAY_MS)..ClusterTime(6 * DAY_MS))]
+    );
+}

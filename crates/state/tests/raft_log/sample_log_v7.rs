@@ -1,5 +1,6 @@
 //! A sample log for state machine version 7.
 
+use tandem_state::privacy::PrivacyAction;
 use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal};
 
 use crate::sample_log::{genesis, node, node_proposal, renew};
@@ -11,7 +12,7 @@ fn raise() -> Vec<Proposal> {
 }
 
 fn commands() -> Vec<Command> {
-    Vec::new()
+    vec![PrivacyAction::ExpireImports.into()]
 }
 
 pub(crate) fn entries() -> Vec<Batch> {

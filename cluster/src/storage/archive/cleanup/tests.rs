@@ -78,9 +78,8 @@ impl Replica {
 
     pub(crate) fn start_erasure(&mut self) {
         let person = Person { tenant: TenantId(1), numbers: vec![DANA.into()], ..Person::default() };
-        let (at, files, reports, completed) = Default::default();
         let (tenant, position) = (person.tenant, self.state.position);
-        let erasure = Erasure { tenant, at, position, person: Some(person), files, reports, completed };
+        let erasure = Erasure { tenant, position, person: Some(person), ..Erasure::default() };
         self.state.privacy.edit().erasures.insert(1, Arc::new(erasure));
     }
 
