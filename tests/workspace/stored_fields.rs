@@ -52,7 +52,7 @@ const FILES: [(&str, &[&str]); 4] = [
 
 /// Each time that the open version stores, by what a step of cluster time does to it.
 const TIMES: [(&str, &[&str]); 2] = [
-    ("`Subject::shift_times` or `config/shift.rs` moves it", &[]),
+    ("`Subject::shift_times` or `config/shift.rs` moves it", &["Suspicion.witnessed"]),
     ("it stays, as a record of the past or a date of the calendar", &["Erasure.imported_until"]),
 ];
 

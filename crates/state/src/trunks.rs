@@ -7,6 +7,7 @@ mod index;
 pub mod legacy;
 pub(crate) mod sources;
 mod status;
+mod suspicion;
 pub(crate) mod trunk;
 
 use crate::config::{Common, Kind, Trunk};

@@ -69,8 +69,13 @@ impl Trunks {
             for CarrierResponse { trunk, pdd_ms, .. } in
                 attempt.carriers.iter().filter(|one| one.is_decided()).skip(known)
             {
+                let now = step.now;
                 self.update_trunk_health(common, step, trunk, attempt, |health, _| {
-                    health.accepted.add(pdd_ms.is_some());
+                    if legacy::blames_trunk_for_one_node(common)
+                        || health.suspicion.counts(call.owner, pdd_ms.is_some(), now)
+                    {
+                        health.accepted.add(pdd_ms.is_some());
+                    }
                     health.pdd_ms = moving_average(health.pdd_ms, pdd_ms.unwrap_or(health.pdd_ms));
                 });
             }
@@ -193,7 +198,7 @@ fn demote(step: &mut ApplyStep<'_>, trunk: &str, health: &mut TrunkHealth, why: 
     let repeats = recent.map_or(0, |last| last.repeats.saturating_add(1));
     let until = step.now.plus_ms(FIRST_DEMOTION_MS << repeats.min(DOUBLED_MAX));
     let demotion = Demotion { why, since: step.now, until, repeats, is_restored: false, next_probe: until };
-    *health = TrunkHealth { demotion: Some(demotion), ..TrunkHealth::default() };
+    *health = TrunkHealth { demotion: Some(demotion), suspicion: health.suspicion, ..TrunkHealth::default() };
     step.event(None, EventKind::TrunkDemoted(trunk.to_owned(), why));
 }
 
@@ -312,6 +317,37 @@ mod tests {
         assert!((40..42).all(|id| call(&mut state, 202_000, id, None).is_empty()));
         assert_eq!(call(&mut state, 202_000, 32, None), ["trunk.restored"]);
         assert!(state.trunks.demoted().next().is_none() && call(&mut state, 203_000, 33, refused).is_empty());
+    }
+
+    /// The fixture gives call 2 to node 2, and all others to node 1.
+    fn call_at_node_2(state: &mut State, at: u64, refused: Option<u16>) {
+        let mut one = Attempt { trunk: "first".into(), start: ClusterTime(at), ..attempt(1) };
+        let carried = one.carrier().unwrap();
+        (carried.pdd_ms, carried.refused) = (refused.is_none().then_some(800), refused);
+        for command in
+            [create_call(2), end_call(2, CallChange { attempts: vec![one], ..CallChange::default() })]
+        {
+            run_at(state, at, propose(2, 100 + state.position, command)).outcomes.remove(0).unwrap();
+        }
+    }
+
+    #[test]
+    fn one_nodes_broken_route_demotes_no_trunk_while_another_node_gets_through() {
+        let after_failures_at_node_1 = |version| {
+            let mut state = expecting(QualityThresholds::default()).at_version(version);
+            call_at_node_2(&mut state, 20_000, None);
+            (10..30).for_each(|id| drop(call(&mut state, 21_000, id, Some(408))));
+            state
+        };
+        let is_demoted = |state: &State| state.trunks.demoted().next().is_some();
+        assert!(is_demoted(&after_failures_at_node_1(6)) && !is_demoted(&after_failures_at_node_1(7)));
+
+        let mut down = after_failures_at_node_1(7);
+        call_at_node_2(&mut down, 22_000, Some(408));
+        assert_eq!(call(&mut down, 22_000, 30, Some(408)), ["trunk.demoted"]);
+        let mut unwitnessed = after_failures_at_node_1(7);
+        (30..32).for_each(|id| drop(call(&mut unwitnessed, 320_000, id, Some(408))));
+        assert!(is_demoted(&unwitnessed));
     }
 
     #[test]

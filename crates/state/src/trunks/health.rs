@@ -4,6 +4,7 @@ use serde::Serialize;
 use tandem_encoding::Record;
 
 use crate::billing::CarrierRate;
+use crate::bounds::{CARRIERS_MAX, NAME_MAX, truncate};
 use crate::calls::{Attempt, Call, CallDirection, LegDirection, LegRecord};
 use crate::ids::ClusterTime;
 
@@ -39,6 +40,12 @@ pub struct CarrierResponse {
 }
 
 impl CarrierResponse {
+    /// The responses that a node reports, within their size limits.
+    pub(crate) fn bounded(reported: &[CarrierResponse]) -> Vec<CarrierResponse> {
+        let bound = |one: &Self| Self { trunk: truncate(&one.trunk, NAME_MAX).to_owned(), ..one.clone() };
+        reported.iter().take(CARRIERS_MAX).map(bound).collect()
+    }
+
     /// The SIP status with which the call failed at this carrier.
     pub fn failure(&self) -> Option<u16> {
         self.rejected.or(self.refused)
@@ -119,6 +126,8 @@ pub struct TrunkHealth {
     /// The SIP status of the last attempt to register at the carrier, if it failed. 408 stands for no response.
     #[n(7, since = 3)]
     pub registration_failure: Option<u16>,
+    #[n(8, since = 7)]
+    pub suspicion: super::suspicion::Suspicion,
 }
 
 /// A sliding window of the latest successes and failures.

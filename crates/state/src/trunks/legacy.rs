@@ -9,3 +9,8 @@ crate::before_version! { 3:
     /// Registration results are not replicated, and a change does not reset a trunk's health.
     pub fn keeps_registration_local;
 }
+
+crate::before_version! { 7:
+    /// Every refusal counts against a trunk, also if only one node cannot reach it.
+    pub(super) fn blames_trunk_for_one_node;
+}
