@@ -122,7 +122,8 @@ fn names_are_unique(common: &Common, nodes: &Nodes) -> Checked {
     ensure(2, last <= common.last_tenant, || format!("tenant {last}"))
 }
 
-/// 4: a binding is stored under its own key, its extension and node exist, and it is not from the future.
+/// 4: a binding is stored under its own key, its extension and the node of its connection exist, and it is not from
+/// the future.
 fn bindings_have_an_extension_and_are_not_from_the_future(
     common: &Common,
     nodes: &Nodes,
@@ -131,8 +132,8 @@ fn bindings_have_an_extension_and_are_not_from_the_future(
     for (row, binding) in registrations.bindings().iter() {
         let spec = &binding.spec;
         let own = (spec.tenant, &spec.number, &spec.key) == (row.0, &row.1, &row.2);
-        let known =
-            common.extension(row.0, &row.1).is_some() && nodes.records().contains_key(&spec.flow.node);
+        let has_node = !spec.flow.is_connection() || nodes.records().contains_key(&spec.flow.node);
+        let known = common.extension(row.0, &row.1).is_some() && has_node;
         let past = binding.revision.0 <= common.position && binding.since <= common.time;
         ensure(4, own && known && past, || format!("binding {row:?}"))?;
     }

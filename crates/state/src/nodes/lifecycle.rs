@@ -55,7 +55,7 @@ impl State {
             return Err(invalid("node", reason!(UnknownReference, "no such node")));
         }
         let at = self.nodes.lost_at(step, node);
-        let lost = self.registrations.rows_where(|flow| flow.node == node);
+        let lost = self.registrations.rows_removed_with(&self.common, &self.nodes, node);
         on_node_lost(self, step, node, at, false, &lost);
         // End the calls that still await a takeover: no node can take them.
         self.end_calls(step, node, at);

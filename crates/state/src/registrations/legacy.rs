@@ -31,3 +31,8 @@ crate::before_version! { 6:
     /// Nothing is kept of a PBX's binding that is lost with a node.
     pub(super) fn forgets_lost_pbxs;
 }
+
+crate::before_version! { 7:
+    /// The removal of a node also removes its UDP bindings, which another node could serve.
+    pub(super) fn removes_udp_bindings_with_node;
+}

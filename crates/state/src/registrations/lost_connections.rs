@@ -30,6 +30,16 @@ impl Registrations {
         rows.into_iter().cloned().collect()
     }
 
+    /// The rows that the removal of a node removes. Other nodes go on sending to its UDP phones, as while it was down.
+    /// A cluster that has lost all its nodes is a restored one, and keeps no binding.
+    pub(crate) fn rows_removed_with(&self, common: &Common, nodes: &Nodes, node: NodeId) -> Vec<BindingRow> {
+        if legacy::removes_udp_bindings_with_node(common) {
+            return self.rows_where(|flow| flow.node == node);
+        }
+        let is_last = nodes.records().keys().all(|other| *other == node);
+        self.rows_where(|flow| is_last || (flow.node == node && flow.is_connection()))
+    }
+
     /// Removes a slice of the bindings of the nodes that are down.
     pub(crate) fn drop_lost_slice(&mut self, common: &Common, nodes: &Nodes, step: &mut ApplyStep<'_>) {
         if legacy::handles_all_bindings_at_failover(common) {
@@ -195,5 +205,25 @@ mod tests {
     fn version_5_removes_all_at_the_failover_in_key_order() {
         let applied = lose_node(&mut with_phones(5));
         assert!(removed(&applied).len() == PHONES && removed(&applied).is_sorted());
+    }
+
+    #[test]
+    fn a_removed_nodes_udp_phones_stay_registered_until_they_expire() {
+        let after_removal = |version| {
+            let mut state = started().at_version(version);
+            run(&mut state, propose(1, 80, bind("101", 1)));
+            run(&mut state, propose(1, 81, bind_tcp("102", 1)));
+            run(&mut state, propose(2, 82, Command::NodeRemoved { node: NodeId(1) }));
+            state
+        };
+        let numbers =
+            |state: &State| Vec::from_iter(state.registrations.bindings().keys().map(|row| row.1.clone()));
+        assert_eq!(numbers(&after_removal(6)), [""; 0]);
+        let mut state = after_removal(7);
+        assert_eq!(numbers(&state), ["101"]);
+        let binding = state.registrations.bindings().values().next().unwrap();
+        assert!(!state.nodes.is_flow_up(&binding.spec.flow), "routing sends from another node");
+        run_at(&mut state, 10_100_000, propose(2, 83, Command::Tick));
+        assert_eq!(numbers(&state), [""; 0]);
     }
 }
