@@ -109,6 +109,7 @@ async fn a_call_id_finds_an_ended_call_for_its_tenant_and_its_parties_only() {
         answer: None,
         end: None,
         dialled: String::new(),
+        measured: None,
     };
     // Only a node with a lease may write a CDR.
     while node.cluster.view().nodes.is_down(own) {

@@ -39,7 +39,7 @@ use crate::tables::{OrdMap, Owner, ResourceChange, SharedRows, State, Subject, T
 use tandem_encoding::Record;
 
 pub use after_restore::hold_scheduled_calls;
-pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall, StreamQuality};
+pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Measured, Quality, RefusedCall, StreamQuality};
 pub use call::{
     BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Initiator, NewCall, ORIGINATE_FLOW,
     PARKED_FLOW, PIN_STEP_PREFIX, Party, Program, ProgramStep, StepKind, TRANSFER_FLOW,

@@ -267,6 +267,7 @@ pub(crate) fn refuse_call(id: u128, cause: Cause) -> Command {
         answer: None,
         end: None,
         dialled: String::new(),
+        measured: None,
     };
     Command::RefuseCall { node_epoch: NodeEpoch(1), refused }
 }

@@ -249,6 +249,7 @@ pub(crate) fn refused_call(id: u128) -> RefusedCall {
         answer: None,
         end: None,
         dialled: String::new(),
+        measured: None,
     }
 }
 

@@ -62,6 +62,7 @@ fn new_call(view: View<'_>, random: &mut Random) -> Command {
             verification: None,
             trunk: String::new(),
             dialled: String::new(),
+            measured: None,
         };
         return Command::RefuseCall { node_epoch: view.epoch(), refused };
     }

@@ -240,6 +240,7 @@ fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Comm
                 answer: None,
                 end: None,
                 dialled: String::new(),
+                measured: None,
             };
             vec![Command::RefuseCall { node_epoch: view.epoch(), refused }]
         }

@@ -240,6 +240,18 @@ pub struct RefusedCall {
     /// The DID of an inbound call.
     #[n(81, since = 5)]
     pub dialled: String,
+    /// Set for an emergency call.
+    #[n(82, since = 7)]
+    pub measured: Option<Box<Measured>>,
+}
+
+/// A node's measurements of a call that was never in the replicated state.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct Measured {
+    #[n(1)]
+    pub quality: Option<Quality>,
+    #[n(2)]
+    pub carriers: Vec<CarrierResponse>,
 }
 
 /// A call detail record (CDR) as it is archived: one attempt from one party to one destination.

@@ -297,9 +297,11 @@ fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) ->
         trunk: refused.trunk.clone(),
         node: step.origin.node,
         epoch: CallEpoch(1),
-        quality: None,
+        quality: refused.measured.as_ref().and_then(|measured| measured.quality),
         charge: None,
-        carriers: Vec::new(),
+        carriers: CarrierResponse::bounded(
+            refused.measured.as_ref().map_or(&[], |measured| &measured.carriers),
+        ),
         carrier_cost: None,
         endpoints: Vec::new(),
         summary,
@@ -433,6 +435,21 @@ mod tests {
         assert_eq!(names, ["call.refused"]);
         assert_eq!(summary(&cdrs(&applied)), [(1, 0, 0, Cause::UnknownNumber)]);
         assert!(state.calls.active.is_empty());
+    }
+
+    #[test]
+    fn an_emergency_call_without_a_quorum_has_its_quality_and_pdd_in_the_cdr() {
+        let Command::RefuseCall { node_epoch, mut refused } = refuse_call(5, Cause::NormalClearing) else {
+            panic!()
+        };
+        let quality = Some(crate::Quality { mos_x100: 430, ..Default::default() });
+        let carriers =
+            vec![CarrierResponse { trunk: "first".into(), pdd_ms: Some(700), ..Default::default() }];
+        refused.measured = Some(Box::new(crate::calls::Measured { quality, carriers: carriers.clone() }));
+        let applied =
+            run(&mut started().at_version(7), propose(1, 90, Command::RefuseCall { node_epoch, refused }));
+        let [cdr] = &cdrs(&applied)[..] else { panic!() };
+        assert_eq!((cdr.quality, &cdr.carriers), (quality, &carriers));
     }
 
     #[test]

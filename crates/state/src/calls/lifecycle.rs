@@ -369,10 +369,7 @@ fn merge_attempts(call: &mut Call, attempts: &[Attempt], now: ClusterTime) {
             charge.free_s = paid.map_or(0, |paid| paid.free_s);
         }
         let to = truncate_party(&reported.to);
-        let carriers = reported.carriers.iter().take(CARRIERS_MAX);
-        let carriers = carriers
-            .map(|one| CarrierResponse { trunk: truncate(&one.trunk, NAME_MAX).to_owned(), ..one.clone() });
-        let carriers = carriers.collect();
+        let carriers = CarrierResponse::bounded(&reported.carriers);
         let attempt = Attempt { to, start, answer, end, trunk, by, charge, carriers, ..*reported };
         call.attempts.insert(attempt.number, attempt);
     }

@@ -348,6 +348,7 @@ pub(super) fn refused() -> impl Strategy<Value = RefusedCall> {
         answer: None,
         end: None,
         dialled: String::new(),
+        measured: None,
     })
 }
 

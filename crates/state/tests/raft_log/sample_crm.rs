@@ -21,6 +21,7 @@ pub(crate) fn missed_call(id: u128) -> Command {
         answer: None,
         end: None,
         dialled: String::new(),
+        measured: None,
     };
     Command::RefuseCall { node_epoch: NodeEpoch(1), refused }
 }

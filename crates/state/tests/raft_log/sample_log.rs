@@ -236,6 +236,7 @@ fn refused() -> Command {
         answer: None,
         end: None,
         dialled: String::new(),
+        measured: None,
     };
     Command::RefuseCall { node_epoch: NodeEpoch(1), refused }
 }
@@ -354,6 +355,7 @@ pub(crate) fn entries_v2() -> Vec<Batch> {
             answer: None,
             end: None,
             dialled: String::new(),
+            measured: None,
         },
     };
     let correction =

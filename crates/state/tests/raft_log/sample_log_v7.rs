@@ -1,6 +1,8 @@
 //! A sample log for state machine version 7.
 
+use tandem_state::calls::Measured;
 use tandem_state::privacy::PrivacyAction;
+use tandem_state::trunks::CarrierResponse;
 use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal};
 
 use crate::sample_log::{genesis, node, node_proposal, renew};
@@ -11,8 +13,18 @@ fn raise() -> Vec<Proposal> {
     started.chain([node_proposal(1, 6, Command::RaiseApplyVersion { to: 7 }), renew(1, 2)]).collect()
 }
 
+fn measured_call() -> Command {
+    let mut command = crate::sample_crm::missed_call(7_001);
+    if let Command::RefuseCall { refused, .. } = &mut command {
+        let carriers =
+            vec![CarrierResponse { trunk: "first".into(), pdd_ms: Some(700), ..Default::default() }];
+        refused.measured = Some(Box::new(Measured { quality: Some(Default::default()), carriers }));
+    }
+    command
+}
+
 fn commands() -> Vec<Command> {
-    vec![PrivacyAction::ExpireImports.into()]
+    vec![PrivacyAction::ExpireImports.into(), measured_call()]
 }
 
 pub(crate) fn entries() -> Vec<Batch> {

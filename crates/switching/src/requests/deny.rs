@@ -88,5 +88,6 @@ fn refused_call(ctx: &NodeContext<'_>, user: User, number: String) -> RefusedCal
         verification: None,
         trunk: String::new(),
         dialled: String::new(),
+        measured: None,
     }
 }

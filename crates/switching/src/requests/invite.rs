@@ -502,6 +502,7 @@ impl RequestHandler {
             verification: None,
             trunk: trunk_line.map(|line| line.trunk.clone()).unwrap_or_default(),
             dialled,
+            measured: None,
         };
         self.emit(Output::Refused(Box::new(refused)));
     }

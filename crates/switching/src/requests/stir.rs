@@ -56,6 +56,7 @@ impl RequestHandler {
             verification: Some(verification),
             dialled: new.trunk_line.as_ref().map(|line| line.called.clone()).unwrap_or_default(),
             trunk: new.trunk_line.map(|line| line.trunk.clone()).unwrap_or_default(),
+            measured: None,
         })));
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use tandem_state::bounds::INVITE_MAX;
+use tandem_state::calls::Measured;
 use tandem_state::calls::Trail;
 use tandem_state::{
     BridgeRole, CallChange, CallEvent, CallPhase, Cause, Command, Invite, LegDirection, LegId, LegRecord,
@@ -60,7 +61,14 @@ impl CallRecord<'_> {
                 false => self.attempts.inbound_trunk(self.legs),
             },
             dialled: self.legs.timeline.dialled().to_owned(),
+            measured: self.measured(),
         }
+    }
+
+    fn measured(&self) -> Option<Box<Measured>> {
+        let attempt = &self.attempts.current;
+        let measured = || Box::new(Measured { quality: attempt.quality, carriers: attempt.carriers.clone() });
+        self.legs.info.is_emergency.then(measured)
     }
 
     /// The `CreateCall` command, which adds the call to the replicated state.
