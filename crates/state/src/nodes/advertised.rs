@@ -1,6 +1,6 @@
 //! The address of a node that a peer sees, and the address families in which the node relays media.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use crate::nodes::{NodeRecord, Nodes};
 use crate::registrations::{Flow, Transport};
@@ -27,6 +27,16 @@ impl NodeRecord {
 }
 
 impl Nodes {
+    /// The node that takes SIP over UDP at this address, as its own or as a service address.
+    pub(crate) fn listening_at(&self, address: SocketAddr) -> Option<&NodeRecord> {
+        let (ip, port) = (address.ip().to_canonical(), Some(address.port()));
+        let home = self.service_addresses.get(&ip).map(|service| service.home);
+        self.records.values().find(|node| {
+            (home == Some(node.id) || node.sip_addresses().any(|own| own == ip))
+                && node.sip_port(Transport::Udp) == port
+        })
+    }
+
     /// The host in Via and Contact for the remote end of a flow. `None` stands for the flow's local address.
     pub fn advertised_host(&self, flow: &Flow) -> Option<String> {
         let node = self.records.get(&flow.node).filter(|node| !node.sip_advertise.is_empty())?;
@@ -59,8 +69,8 @@ mod tests {
     use crate::fixture::*;
     use crate::*;
 
-    /// The host for a UDP peer at `remote` of node 1's listener `local`.
-    fn host((first, second): (&str, &str), local: &str, remote: &str) -> Option<String> {
+    /// Node 1 advertises these addresses.
+    fn with_node((first, second): (&str, &str)) -> State {
         let access = PhoneAccess {
             transport: Transport::Udp,
             sip_port: 5060,
@@ -73,8 +83,24 @@ mod tests {
         let mut state = started();
         let record = NodeRecord { sip_advertise: first.into(), phone_access: Some(access), ..node(1) };
         state.nodes.records.insert(NodeId(1), record);
+        state
+    }
+
+    /// The host for a UDP peer at `remote` of node 1's listener `local`.
+    fn host(addresses: (&str, &str), local: &str, remote: &str) -> Option<String> {
         let (local, remote) = (local.parse().unwrap(), remote.parse().unwrap());
-        state.nodes.advertised_host(&Flow { local, remote, ..flow(1, Transport::Udp) })
+        with_node(addresses).nodes.advertised_host(&Flow { local, remote, ..flow(1, Transport::Udp) })
+    }
+
+    #[test]
+    fn a_pbx_cannot_have_the_sip_address_of_a_node() {
+        let is_accepted = |version, address: &str| {
+            let pbx = serde_json::from_value(serde_json::json!({"address": address})).unwrap();
+            let change = config::ConfigChange::put("acme", config::Extension { pbx, ..extension("200") });
+            with_node(("192.0.2.1", "")).at_version(version).check_changes([change].iter()).is_ok()
+        };
+        assert!(!is_accepted(7, "192.0.2.1:5060") && is_accepted(6, "192.0.2.1:5060"));
+        assert!(is_accepted(7, "192.0.2.1:5080") && is_accepted(7, "192.0.2.2:5060"));
     }
 
     #[test]

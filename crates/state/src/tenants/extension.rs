@@ -478,6 +478,7 @@ impl Resource for Extension {
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
         self.check_teams_number(state, tenant)?;
         crate::trunks::sources::check_pbx(state, tenant, self)?;
+        crate::trunks::sources::check_pbx_is_no_node(state, tenant, self)?;
         self.check_reception(state, tenant)?;
         let other = self.pbx.as_deref().and_then(|pbx| state.find_did(&pbx.when_down));
         match other.map(|(_, number)| &number.to) {

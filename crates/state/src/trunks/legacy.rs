@@ -13,4 +13,6 @@ crate::before_version! { 3:
 crate::before_version! { 7:
     /// Every refusal counts against a trunk, also if only one node cannot reach it.
     pub(super) fn blames_trunk_for_one_node;
+    /// A PBX can have the SIP address of a node.
+    pub(super) fn accepts_node_as_pbx;
 }

@@ -5,9 +5,10 @@ use std::net::{IpAddr, SocketAddr};
 
 use tandem_callflow::reason;
 
+use super::legacy;
 use crate::config::{Common, Extension, Kind, Network, Trunk, ValidationError};
 use crate::ids::TenantId;
-use crate::tables::OrdMap;
+use crate::tables::{OrdMap, State};
 
 /// The networks of all PBXs by their first address, each with its tenant and extension. They do not overlap.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -89,6 +90,24 @@ pub(super) fn check_trunk(common: &Common, trunk: &Trunk) -> Result<(), Validati
         let rival = || trunks_at(common, *network).find(is_rival).map(trunk_name);
         refuse_overlap("from", *network, pbx.map(|pbx| pbx_name(common, pbx)).or_else(rival))
     })
+}
+
+/// A PBX at a node's address would get no call: each would come back to the cluster, as one from that PBX.
+pub(crate) fn check_pbx_is_no_node(
+    state: &State,
+    tenant: TenantId,
+    extension: &Extension,
+) -> Result<(), ValidationError> {
+    let address_of = |extension: &Extension| extension.pbx.as_deref()?.static_address();
+    let former = state.extension(tenant, &extension.number).and_then(address_of);
+    let new = address_of(extension).filter(|new| Some(*new) != former && !legacy::accepts_node_as_pbx(state));
+    let Some((address, node)) = new.and_then(|new| Some((new, &state.nodes.listening_at(new)?.name))) else {
+        return Ok(());
+    };
+    Err(ValidationError::new(
+        "pbx",
+        reason!(Duplicate, "has {address}, which is the SIP address of node {node}"),
+    ))
 }
 
 pub(crate) fn check_pbx(
