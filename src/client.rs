@@ -12,7 +12,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use tandem_api::{List, Problem};
+use tandem_api::{Awaited, List, Problem};
 use tandem_transport::redirect::{self, Follow};
 
 use crate::failure::{refused, usage};
@@ -223,7 +223,7 @@ impl Client {
             let may_pass =
                 |status: StatusCode| status.is_server_error() || matches!(status.as_u16(), 408 | 429);
             if let Some(response) = sent.ok().filter(|response| !may_pass(response.status())) {
-                return check_status(response).await.map(drop);
+                return check_outcome(response).await.map(drop).map_err(|(error, _)| error);
             }
             self.last_responder.store((nth + 1) % self.bases.len(), Ordering::Relaxed);
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -364,9 +364,9 @@ impl Client {
             match self.http.execute(request).await {
                 Ok(response) => {
                     self.last_responder.store(nth, Ordering::Relaxed);
-                    let status = response.status();
-                    let is_unknown = status.is_server_error() || status == StatusCode::REQUEST_TIMEOUT;
-                    return check_status(response).await.map_err(|error| self.with_key(error, is_unknown));
+                    return check_outcome(response)
+                        .await
+                        .map_err(|(error, is_unknown)| self.with_key(error, is_unknown));
                 }
                 Err(error) if error.is_connect() => {
                     last = Some(certificate_error(base, &error).unwrap_or_else(|| connect_error(base)));
@@ -429,34 +429,45 @@ fn timeout_error(base: &str) -> anyhow::Error {
     refused(format!("the node at {base} accepted the connection and did not answer in time"), hint)
 }
 
-async fn check_status(response: Response) -> anyhow::Result<Response> {
+/// An error comes with whether the request may have taken effect all the same.
+async fn check_outcome(response: Response) -> Result<Response, (anyhow::Error, bool)> {
     let status = response.status();
     if status.is_success() {
         return Ok(response);
     }
     if let Some(location) = redirect::location(&response) {
         let what = format!("the API address answered {status} and redirects to {location}; nothing was done");
-        return Err(refused(what, "give the new address as --api or TANDEM_API"));
+        return Err((refused(what, "give the new address as --api or TANDEM_API"), false));
     }
+    let problem = response.json::<Problem>().await.ok();
+    let is_stopped = problem.as_ref().is_some_and(|problem| problem.waits_for.is_some());
+    let is_unknown = (status.is_server_error() || status == StatusCode::REQUEST_TIMEOUT) && !is_stopped;
+    Err((explain(status, problem), is_unknown))
+}
+
+fn explain(status: StatusCode, problem: Option<Problem>) -> anyhow::Error {
     let hint = match status {
+        _ if problem.as_ref().is_some_and(|problem| problem.waits_for == Some(Awaited::ObjectStore)) => {
+            "check `tandem list object_stores`, then try again"
+        }
         StatusCode::UNAUTHORIZED => "put a valid token in TANDEM_TOKEN or ~/.config/tandem/token",
         StatusCode::SERVICE_UNAVAILABLE => "check `tandem cluster status`, then try again",
         _ => "",
     };
-    let what = match response.json::<Problem>().await {
-        Ok(Problem { errors, detail, .. }) if !errors.is_empty() => {
+    let what = match problem {
+        Some(Problem { errors, detail, .. }) if !errors.is_empty() => {
             let lines: Vec<String> = errors.iter().map(|error| escape_controls(error)).collect();
             let verb = if detail.starts_with("nothing was restored") { "restored" } else { "imported" };
-            return Err(refused(format!("nothing was {verb}, for these reasons:"), lines.join("\n  ")));
+            return refused(format!("nothing was {verb}, for these reasons:"), lines.join("\n  "));
         }
-        Ok(Problem { title, detail, subject: Some(subject), .. }) => {
+        Some(Problem { title, detail, subject: Some(subject), .. }) => {
             format!("{title}: {}: {detail}", subject.0)
         }
-        Ok(Problem { title, detail, field: Some(field), .. }) => format!("{title}: {field}: {detail}"),
-        Ok(Problem { title, detail, field: None, .. }) => format!("{title}: {detail}"),
-        Err(_) => format!("the node answered {status}"),
+        Some(Problem { title, detail, field: Some(field), .. }) => format!("{title}: {field}: {detail}"),
+        Some(Problem { title, detail, field: None, .. }) => format!("{title}: {detail}"),
+        None => format!("the node answered {status}"),
     };
-    Err(refused(what, hint))
+    refused(what, hint)
 }
 
 /// The user's token, from TANDEM_TOKEN or else from the token file.

@@ -261,7 +261,8 @@ pub(crate) enum ClusterCommand {
         /// Forbid the mode, and let the nodes return their allowances
         #[arg(long, conflicts_with = "on")]
         off: bool,
-        /// Free the allowances of a node that is lost for good. If it still connects calls, balances can be overspent
+        /// Free the allowances of a node that is lost for good. If it still connects calls, balances can be overspent.
+        /// At a terminal, it asks for confirmation
         #[arg(long, value_name = "NODE", conflicts_with_all = ["on", "off"])]
         release: Option<String>,
         #[command(flatten)]

@@ -143,7 +143,10 @@ async fn export(client: Client, person: &PersonArgs, file: &Path) -> anyhow::Res
     let path = scoped(Some(&person.tenant), &format!("personal-data/export?number={number}"));
     if let Err(error) = client.read_file(&path, &mut to).await {
         let _ = std::fs::remove_file(file);
-        return Err(error);
+        // A download that breaks off has no room for its cause. The preview reads the same records, but no audio.
+        personal_data(&client, person).await?;
+        let hint = "see the node's log, and `tandem list object_stores` if one has the person's audio";
+        return Err(refused(format!("the export has failed: {error:#}"), hint));
     }
     print(&format!("{}: {} bytes\n", file.display(), to.metadata()?.len()))
 }

@@ -7,6 +7,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
+use tandem_cluster::Committed;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::{Command, Refusal, Reply};
 
@@ -59,7 +60,7 @@ pub(crate) async fn execute(
     command: Command,
 ) -> Result<CommandResult, Problem> {
     crate::guards::check_changes(api, session, command.config_changes()).await?;
-    let committed = api.cluster.propose(session.principal(), key, command).await?;
+    let committed = propose(api, session, key, command).await?;
     let reply = committed.outcome.map_err(|refusal| match refusal {
         // Only operators may learn which tenant owns the value.
         Refusal::Taken { what, .. } if session.require_operator().is_err() => {
@@ -68,6 +69,19 @@ pub(crate) async fn execute(
         refusal => refusal.into(),
     })?;
     Ok(CommandResult { position: committed.position, reply })
+}
+
+/// A node in survival mode has long been without a quorum, so waiting for one would only leave the outcome unknown.
+async fn propose(
+    api: &Api,
+    session: &Session,
+    key: Option<IdempotencyKey>,
+    command: Command,
+) -> Result<Committed, Problem> {
+    if api.cluster.is_surviving() && !api.cluster.has_quorum() {
+        return Err(Problem::survival_mode());
+    }
+    Ok(api.cluster.propose(session.principal(), key, command).await?)
 }
 
 /// Audits an action that does not change the state. Repeating it at the same log position writes only one record.
@@ -90,7 +104,7 @@ pub(crate) async fn write_audit_record(
     key: Option<IdempotencyKey>,
     action: String,
 ) -> Result<(), Problem> {
-    let committed = api.cluster.propose(session.principal(), key, Command::Audit { action }).await?;
+    let committed = propose(api, session, key, Command::Audit { action }).await?;
     match committed.outcome {
         Ok(_) | Err(Refusal::NotInForce { .. }) => Ok(()),
         Err(refusal) => Err(refusal.into()),

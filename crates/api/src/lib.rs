@@ -70,7 +70,7 @@ pub use metrics_access::MetricsAccess;
 pub use openapi::{openapi, published as published_openapi};
 pub use page::List;
 pub use password_link::invitation_mail;
-pub use problem::{ErrorCode, Problem, Subject};
+pub use problem::{Awaited, ErrorCode, Problem, Subject};
 pub use routes::migration::imports::{Exchange, ImportError, ImportOptions, ImportView, Importer};
 pub use routes::nodes::backup::{BACKUP_FAILED, PASSPHRASE_MIN};
 pub use routes::phones::phone_failover::{PhoneFailoverView, SitePhonesView};

@@ -34,6 +34,8 @@ pub(crate) use self::rows::{Page, Row};
 use self::search::Search;
 use self::selection::Selection;
 pub(crate) use self::text::Needle;
+use tandem_state::survival::Lone;
+
 use crate::api::Api;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
@@ -128,6 +130,14 @@ impl FromRequestParts<Api> for Listing {
 }
 
 impl Listing {
+    /// In survival mode, the list also has the calls and registrations that this node has taken alone.
+    pub(crate) fn with_lone_rows(mut self) -> Listing {
+        if self.api.cluster.is_surviving() && self.api.cluster.has_lone_state() {
+            self.session.view = Arc::new(Lone::merged(&self.session.view, &self.api.cluster.alone().view()));
+        }
+        self
+    }
+
     /// Responds with a list whose pages `read` returns.
     pub(crate) async fn read<V: Serialize + 'static>(
         self,

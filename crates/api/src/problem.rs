@@ -64,6 +64,22 @@ pub struct Problem {
     /// Retry after. Seconds to wait before retrying, as in the `Retry-After` header. Example: `2`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_after_s: Option<u32>,
+    /// Waits for. With status 503, what the node lacks, if that has stopped the request before any change: `quorum` or
+    /// `object_store`. Example: `"object_store"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub waits_for: Option<Awaited>,
+}
+
+/// The values of [`Problem::waits_for`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Awaited {
+    Quorum,
+    ObjectStore,
+    /// A value of a later release.
+    #[serde(other)]
+    Other,
 }
 
 /// The text of [`Problem::subject`]. It is boxed, because every handler's result holds a problem.
@@ -84,6 +100,7 @@ impl Problem {
             subject: None,
             errors: Box::default(),
             retry_after_s: None,
+            waits_for: None,
         }
     }
 
@@ -104,6 +121,15 @@ impl Problem {
 
     fn with_retry_after(self, after_s: u32) -> Problem {
         Problem { retry_after_s: Some(after_s), ..self }
+    }
+
+    /// 503: a node in survival mode takes no change.
+    pub(crate) fn survival_mode() -> Problem {
+        let detail = "this node has no quorum, and is in survival mode; nothing was changed";
+        Problem {
+            waits_for: Some(Awaited::Quorum),
+            ..Problem::new(ErrorCode::NoQuorum, detail).with_retry_after(10)
+        }
     }
 
     /// 400: the request is malformed.
@@ -363,9 +389,8 @@ impl From<ArchiveError> for Problem {
             rebuilding @ ArchiveError::Rebuilding { .. } => Problem::unavailable(rebuilding.to_string()),
             ArchiveError::Unavailable(why) => {
                 tracing::warn!(%why, "cannot read the archive");
-                Problem::unavailable(
-                    "these records are in an object store that is not available; try again later",
-                )
+                let detail = "these records are in an object store that is not available; try again later";
+                Problem { waits_for: Some(Awaited::ObjectStore), ..Problem::unavailable(detail) }
             }
             ArchiveError::Damaged { .. } => Problem::unavailable(
                 "these records are damaged on this node, and not repaired yet; use another node",

@@ -140,6 +140,10 @@ fn a_lone_node_connects_calls_within_its_allowance_and_books_each_once() {
     let mut out = ann.call("102");
     let inc = answer_next_call(&mut bob);
     ann.expect(&mut out, 200);
+    let listed = ["/v1/calls", "/v1/registrations"].map(|path| provider.demo.items(3, path));
+    assert!(listed[0].len() == 1 && listed[1].iter().any(|one| one["number"] == "102"), "{listed:?}");
+    let (code, _, error) = provider.demo.cli(3, &["account", "top-up", "acme", "1.00", "--reason", "alone"]);
+    assert!(code == 1 && error.contains("nothing was changed") && !error.contains("may have"), "{error}");
     [1, 2].into_iter().for_each(|node| provider.demo.restart(node));
     assert_eq!(provider.await_balance(3, "99.40"), ["0.60"]);
     await_cleared(&provider.demo, 3, AlertKind::SurvivalMode);

@@ -63,7 +63,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[utoipa::path(get, path = "/v1/calls", tag = "calls", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<CallView>)))]
 pub(crate) async fn list_all(list: Listing) -> Listed {
-    list.read(move |session, page| page_of_calls(session, None, page)).await
+    list.with_lone_rows().read(move |session, page| page_of_calls(session, None, page)).await
 }
 
 /// List a tenant's active calls
@@ -72,11 +72,12 @@ pub(crate) async fn list_all(list: Listing) -> Listed {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/calls", tag = "calls",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<CallView>)))]
 pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
-    list.read(move |session, page| {
-        let (tenant, _) = session.tenant(&tenant)?;
-        page_of_calls(session, Some(tenant), page)
-    })
-    .await
+    list.with_lone_rows()
+        .read(move |session, page| {
+            let (tenant, _) = session.tenant(&tenant)?;
+            page_of_calls(session, Some(tenant), page)
+        })
+        .await
 }
 
 /// List busy extensions

@@ -50,6 +50,15 @@ impl Lone {
         state
     }
 
+    /// The log's state with what a node has connected and registered in its `copy`, for lists.
+    #[must_use]
+    pub fn merged(log: &State, copy: &State) -> State {
+        let mut view = State { registrations: copy.registrations.clone(), ..log.clone() };
+        view.common.time = copy.time.max(log.time);
+        add_calls(&mut view, copy);
+        view
+    }
+
     /// A view with the emergency calls that its node could not report yet.
     #[must_use]
     pub fn with_emergency_calls(mut view: State, calls: &[EmergencyCall]) -> State {
@@ -58,6 +67,15 @@ impl Lone {
         let mut step = ApplyStep { origin, principal, position, now, effects: Vec::new() };
         calls.iter().for_each(|call| drop(crate::emergency::calls::apply_report(&mut view, &mut step, call)));
         view
+    }
+}
+
+fn add_calls(to: &mut State, from: &State) {
+    for call in from.calls.active().values() {
+        for leg in call.legs.iter().filter_map(|leg| from.calls.legs().get(leg)) {
+            to.calls.put_leg(&mut to.trunks, call.tenant, leg.clone());
+        }
+        to.put_call(call.clone());
     }
 }
 
@@ -115,12 +133,7 @@ impl LoneState {
 
     fn continue_from(&mut self, former: &LoneState) {
         let state = &mut self.state;
-        for call in former.state.calls.active().values() {
-            for leg in call.legs.iter().filter_map(|leg| former.state.calls.legs().get(leg)) {
-                state.calls.put_leg(&mut state.trunks, call.tenant, leg.clone());
-            }
-            state.put_call(call.clone());
-        }
+        add_calls(state, &former.state);
         state.queues.continue_positions(&former.state.queues);
         state.streams = former.state.streams.clone();
         for Binding { spec, since, .. } in former.new_bindings() {

@@ -31,8 +31,8 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns the registered SIP contacts of all tenants.
 #[utoipa::path(get, path = "/v1/registrations", tag = "registrations", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<RegistrationView>)))]
-pub(crate) async fn list_all(api: Shared, session: Session, list: Listing) -> Listed {
-    read(&api, &session, None, list).await
+pub(crate) async fn list_all(api: Shared, list: Listing) -> Listed {
+    read(&api, None, list).await
 }
 
 /// List a tenant's registrations
@@ -43,7 +43,7 @@ pub(crate) async fn list_all(api: Shared, session: Session, list: Listing) -> Li
         responses((status = 200, body = List<RegistrationView>)))]
 pub(crate) async fn list(api: Shared, session: Session, list: Listing, Path(tenant): Path<String>) -> Listed {
     let (tenant, _) = session.tenant(&tenant)?;
-    read(&api, &session, Some(tenant), list).await
+    read(&api, Some(tenant), list).await
 }
 
 /// The last registration of an extension that has ended. All fields are `null` if the retained events have none.
@@ -87,7 +87,9 @@ async fn last_ended(
     }))
 }
 
-async fn read(api: &Api, session: &Session, tenant: Option<TenantId>, list: Listing) -> Listed {
+async fn read(api: &Api, tenant: Option<TenantId>, list: Listing) -> Listed {
+    let list = list.with_lone_rows();
+    let session = list.session().clone();
     let (view, page) = (session.view.clone(), list.extent()?);
     let found = workers::run(&api.pools.list_pages, Priority::Normal, move || bindings(&view, tenant, &page));
     let List { items: found, next_cursor } = found.await??;
