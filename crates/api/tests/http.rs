@@ -156,7 +156,7 @@ async fn tenants_extensions_and_numbers_are_created_updated_and_deleted() {
     assert_eq!(put(number, json!({"to": {"extension": "7"}})).await.status, 200);
     assert_eq!(
         node.get(number).await.body,
-        json!({"number": "+443", "to": {"extension": "7"}, "emergency_registration": null})
+        json!({"number": "+443", "to": {"extension": "7"}, "emergency_registration": null, "emergency_trunk": null})
     );
     let taken = put("/v1/tenants/initech/numbers/+441", json!({"to": {"extension": "7"}})).await;
     assert_eq!(taken.status, 409, "the number belongs to acme");

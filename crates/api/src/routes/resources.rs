@@ -426,6 +426,8 @@ pub(super) fn parse_body(kind: Kind, mut body: Fields, key: String) -> Result<Bo
 /// extensions, which include those that limited staff do not see.
 pub(super) fn hidden_fields(session: &Session, one: &DynResource) -> &'static [&'static str] {
     match session.only_extension() {
+        // A tenant does not learn the provider's carriers.
+        _ if one.kind() == Kind::Number && !session.is_operator() => &["emergency_trunk"],
         Some(own) if own != one.key() => one.kind().info().private,
         _ if session.identity.limited_to.is_some() => crate::staff::hidden_fields(one.kind()),
         _ => &[],

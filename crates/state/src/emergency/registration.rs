@@ -190,6 +190,16 @@ pub(crate) const DID_FIELD: LiveField = LiveField {
     },
 };
 
+pub(crate) const TRUNK_FIELD: LiveField = LiveField {
+    name: "emergency_trunk",
+    description: "Emergency trunk. The trunk of the carrier that has this number's address, which emergency calls \
+        prefer: the one that an operator has named, or else its supplier's. Only operators see it. \
+        Example: `\"carrier-a\"`.",
+    value: |state, tenant, number| {
+        json!(address_trunk(state, tenant, number).filter(|name| !name.is_empty()))
+    },
+};
+
 pub(crate) const LOCATION_FIELD: LiveField = LiveField {
     name: "emergency_registration",
     description: "Emergency address registration. Whether the carrier has this address for the callback number. \

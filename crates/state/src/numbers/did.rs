@@ -113,7 +113,8 @@ impl Resource for Number {
     const NOUN: &'static str = "number";
     const KEY: &'static str = "number";
     const HAS_CALLS: bool = true;
-    const LIVE_FIELDS: &'static [LiveField] = &[crate::emergency::registration::DID_FIELD];
+    const LIVE_FIELDS: &'static [LiveField] =
+        &[crate::emergency::registration::DID_FIELD, crate::emergency::registration::TRUNK_FIELD];
     const LISTS_LIVE_FIELDS: bool = true;
 
     fn key(&self) -> &str {

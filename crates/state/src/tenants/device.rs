@@ -147,6 +147,7 @@ impl Resource for Device {
                 .into()
         },
     }];
+    const LISTS_LIVE_FIELDS: bool = true;
 
     fn key(&self) -> &str {
         &self.mac

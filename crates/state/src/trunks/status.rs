@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::SuccessWindow;
+use crate::Counterpart;
 use crate::config::{Common, LiveField, Trunk};
 use crate::ids::TenantId;
 use crate::tables::State;
@@ -21,6 +22,12 @@ pub(super) const FIELDS: &[LiveField] = &[
         description: "Registration error. Why the last REGISTER failed, in words, or null. \
             Example: `\"The carrier does not respond.\"`.",
         value: |state, _, name| json!(state.trunks.registration_error(&state.common, name)),
+    },
+    LiveField {
+        name: "ping",
+        description: "OPTIONS ping. `down` while the pings fail, else `up`, or null without `options_ping`. \
+            `last_error` has the cause. Example: `\"up\"`.",
+        value: |state, _, name| json!(ping(state, name)),
     },
     LiveField {
         name: "accepted_percent",
@@ -48,6 +55,13 @@ fn percent(window: SuccessWindow) -> Value {
     json!((window.count > 0).then(|| window.percent()))
 }
 
+fn ping(state: &State, name: &str) -> Option<&'static str> {
+    state.find::<Trunk>(TenantId::PROVIDER, name)?.options_ping?;
+    let has_error =
+        state.counterparts.errors().contains_key(&Counterpart::of::<Trunk>(TenantId::PROVIDER, name));
+    Some(if has_error { "down" } else { "up" })
+}
+
 fn registration(state: &State, name: &str) -> Option<&'static str> {
     // The first result of a new or changed trunk creates its health record.
     let status = match state.trunks.health.get(name).map(|health| health.registration_failure) {
@@ -68,5 +82,36 @@ impl Trunks {
             }
             status => format!("The carrier refuses the registration (SIP {status})."),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::started;
+    use crate::{ClusterTime, CounterpartError};
+
+    #[test]
+    fn a_trunk_shows_the_result_of_its_pings() {
+        let mut state = started();
+        for (name, options_ping) in
+            [("silent", "5s".parse().ok()), ("good", "5s".parse().ok()), ("unasked", None)]
+        {
+            state.common.put_resource(
+                TenantId::PROVIDER,
+                Trunk { name: name.into(), options_ping, ..Trunk::default() },
+            );
+        }
+        let error =
+            CounterpartError { since: ClusterTime(0), at: ClusterTime(0), text: "no response".into() };
+        state
+            .counterparts
+            .edit()
+            .errors
+            .insert(Counterpart::of::<Trunk>(TenantId::PROVIDER, "silent"), error);
+        assert_eq!(
+            ["silent", "good", "unasked"].map(|name| ping(&state, name)),
+            [Some("down"), Some("up"), None]
+        );
     }
 }
