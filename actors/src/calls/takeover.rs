@@ -34,6 +34,7 @@ pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
         calls.remove_call(&slot);
     }
     let ctx = calls.env.context(&view);
+    let is_prompt = takeover_metrics::is_prompt(record.owner_lost_at, ctx.now.cluster);
     let takeover = TakeoverPlan::new(&ctx, record, is_proven);
     let is_answered = takeover.as_ref().is_some_and(TakeoverPlan::is_answered);
     let Some((call, media)) = takeover.and_then(|takeover| resume(calls, &ctx, takeover)) else {
@@ -49,7 +50,7 @@ pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
     let ports = CallPorts::new(Arc::clone(calls), &call, media);
     calls.start_call(call, ports);
     crate::media::streams::sync(calls, id);
-    if is_answered {
+    if is_answered && is_prompt {
         tokio::spawn(takeover_metrics::measure(Arc::clone(calls), id, session, takeover_us));
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tandem_media::EndCounters;
 use tandem_media::plan::EndId;
-use tandem_state::CallId;
+use tandem_state::{CallId, ClusterTime};
 use tandem_transport::clock::{Clock, SystemClock};
 use tandem_transport::rtp::{Session, SessionCounters};
 
@@ -19,6 +19,13 @@ const SILENT_S: f64 = 10.0;
 const SILENT_UNTIL_END_S: f64 = 3.0;
 /// The same for a party whose next sender report will show whether it is muted. Reports are up to 7.5 s apart.
 const SECOND_REPORT_S: f64 = 20.0;
+/// After an outage of this length, the parties have probably given up, and their silence says nothing about failover.
+const OUTAGE_MAX_MS: u64 = 30_000;
+
+/// Whether a takeover follows the loss of the call's node closely enough to be measured.
+pub(super) fn is_prompt(owner_lost_at: Option<ClusterTime>, now: ClusterTime) -> bool {
+    owner_lost_at.is_none_or(|lost| now.since_ms(lost) < OUTAGE_MAX_MS)
+}
 
 /// Records the time until all phones know the new owner, and the time until RTP from all has arrived. Counts a call
 /// for which either does not happen.
@@ -119,6 +126,12 @@ mod tests {
 
     fn two_parties() -> Audio {
         Audio { senders: vec![EndId(0), EndId(1)], ..Audio::default() }
+    }
+
+    #[test]
+    fn a_takeover_long_after_the_loss_is_not_measured() {
+        let lost = [None, Some(ClusterTime(98_000)), Some(ClusterTime(60_000))];
+        assert_eq!(lost.map(|lost| is_prompt(lost, ClusterTime(100_000))), [true, true, false]);
     }
 
     #[test]
