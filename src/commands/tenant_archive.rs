@@ -101,9 +101,11 @@ pub(super) async fn import(
     if begun.get("stage").and_then(Value::as_str) == Some("installed") {
         return print("this archive is imported already; nothing has changed\n");
     }
-    let parts = if is_dry_run { archive.parts_to_check } else { archive.parts };
-    for _ in 1..parts {
-        client.post_until_done(PARTS, &query, &reader.next_part().map_err(with_hint)?).await?;
+    for _ in 1..archive.parts {
+        let part = if is_dry_run { reader.next_part_to_check() } else { reader.next_part().map(Some) };
+        if let Some(part) = part.map_err(with_hint)? {
+            client.post_until_done(PARTS, &query, &part).await?;
+        }
     }
     let last = if is_dry_run { abandon_part(archive.head.id) } else { install_part(archive.head.id) };
     client.post_until_done(PARTS, &query, &last).await?;

@@ -153,8 +153,6 @@ pub struct VerifiedArchive {
     pub head: ArchiveHead,
     pub totals: ArchiveTotals,
     pub parts: usize,
-    /// The first parts, after which the target has looked for conflicts.
-    pub parts_to_check: usize,
 }
 
 impl<'a> TenantArchiveReader<'a> {
@@ -181,25 +179,67 @@ impl<'a> TenantArchiveReader<'a> {
         Ok(self.0.frame()?)
     }
 
+    /// The next part for a dry run, which needs no records, files or recordings. Sealed invoices follow the
+    /// archive's own check, so the check moves to its end. `None` for a part to skip.
+    pub fn next_part_to_check(&mut self) -> Result<Option<Vec<u8>>, TenantArchiveError> {
+        let Part { of, content } = decode(&self.next_part()?)?;
+        let content = match content {
+            Content::Rows(mut rows) => {
+                rows.retain(|(section, _)| section.is_installed_at_once());
+                (!rows.is_empty()).then_some(Content::Rows(rows))
+            }
+            Content::End(_) => Some(Content::Check),
+            _ => None,
+        };
+        Ok(content.map(|content| encode(&Part { of, content })))
+    }
+
     /// Reads the whole file, so that no import begins with one that is modified or cut.
     pub fn verify(mut self) -> Result<VerifiedArchive, TenantArchiveError> {
         let Content::Head(head) = decode::<Part>(&self.next_part()?)?.content else {
             return Err(damaged("it has no header"));
         };
-        let (mut parts, mut parts_to_check) = (1, 0);
+        let (mut parts, mut is_checked) = (1, false);
         let totals = loop {
             parts += 1;
             match decode::<Part>(&self.next_part()?)?.content {
                 Content::Rows(_) => {}
-                Content::Check => parts_to_check = parts,
-                Content::Records(_) | Content::File(_) if parts_to_check > 0 => {}
-                Content::End(totals) if parts_to_check > 0 => break totals,
+                Content::Check => is_checked = true,
+                Content::Records(_) | Content::File(_) if is_checked => {}
+                Content::End(totals) if is_checked => break totals,
                 _ => return Err(damaged("a part is out of order")),
             }
         };
         if !self.0.is_at_end()? {
             return Err(damaged("more follows its end"));
         }
-        Ok(VerifiedArchive { head, totals, parts, parts_to_check })
+        Ok(VerifiedArchive { head, totals, parts })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tandem_state::tenant_archive::Section;
+    use tandem_state::{ClusterId, TenantId};
+
+    use super::*;
+
+    #[test]
+    fn a_dry_run_checks_the_rows_that_follow_the_archives_own_check() {
+        let of = ArchiveId { cluster: ClusterId(1), tenant: TenantId(1), position: 1 };
+        let part = |content| encode(&Part { of, content });
+        let rows = |text: &str| part(Content::Rows(vec![(Section::RESOURCES, text.into())]));
+        let (file, end) = (Content::File(vec![1]), Content::End(ArchiveTotals::default()));
+        let parts = [rows("tenant"), part(Content::Check), part(file), rows("sealed invoice"), part(end)];
+        let mut written = Vec::new();
+        let export = |sink: Sink<'_>| {
+            parts.iter().try_for_each(|part| sink(part.clone()))?;
+            Ok(Copied { id: of, notes: Vec::new(), until: Default::default(), files: Default::default() })
+        };
+        write_file(&mut written, "a passphrase", export).unwrap();
+        let mut from = written.as_slice();
+        let mut reader = TenantArchiveReader::open(&mut from, "a passphrase").unwrap();
+        let sent = Vec::from_iter(parts.iter().filter_map(|_| reader.next_part_to_check().unwrap()));
+        assert_eq!(sent, [rows("tenant"), rows("sealed invoice"), part(Content::Check)]);
     }
 }

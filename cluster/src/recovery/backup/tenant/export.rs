@@ -36,8 +36,8 @@ pub struct Copied {
     /// A sentence for each thing that stays behind.
     pub notes: Vec<String>,
     /// The number of records in each of the streams.
-    until: [u64; STREAMS.len()],
-    files: BTreeSet<FileHash>,
+    pub(super) until: [u64; STREAMS.len()],
+    pub(super) files: BTreeSet<FileHash>,
 }
 
 /// Turns a selection into parts.
@@ -48,7 +48,7 @@ struct PartWriter<'a, 'b> {
     records: Vec<Vec<u8>>,
     /// The size of `records`.
     bytes: usize,
-    /// The rows of bundles. They follow the check, which does not concern them.
+    /// The rows of bundles. They follow the check, so only the installation finds their conflicts.
     rows: Vec<Row>,
     totals: ArchiveTotals,
 }
