@@ -32,6 +32,8 @@ pub(crate) enum Undo {
     Undrain(usize),
     /// Replace the node with a new one.
     Replace(usize),
+    /// Start the node, and replace it if it exits.
+    StartOrReplace(usize),
     /// Give the worker with this pid its limit of open files back.
     FileLimit(usize, u32, Rlimit),
     /// Apply the trunk with its right port.
@@ -71,6 +73,7 @@ pub(crate) fn inject(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<A
         (None, None) => Vec::new(),
     };
     let node = nodes.first().copied().unwrap_or(0);
+    let mut damage = String::new();
     let undo = match step.fault {
         Fault::KillWorker => kill(world, node, world.worker(node))?,
         Fault::KillGuard => kill(world, node, world.watchdog(node))?,
@@ -129,6 +132,11 @@ pub(crate) fn inject(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<A
             world.start(node)?;
             Undo::Replace(node)
         }
+        Fault::DamagedFile => {
+            kill(world, node, world.worker(node))?;
+            damage = directory::damage_one_file(&world.data(node), step.draw)?;
+            Undo::StartOrReplace(node)
+        }
         Fault::ClockJump => {
             world.inject_fault(node, &format!("clock {}", step.by_s.unwrap_or(0) * 1_000))?;
             Undo::ResetClock(node)
@@ -140,9 +148,9 @@ pub(crate) fn inject(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<A
         Fault::WrongTrunk => partial::apply_trunk(world, 1).map(|()| Undo::RightTrunk)?,
         Fault::Overload | Fault::Strangers | Fault::Random | Fault::RandomPartial => Undo::Nothing,
     };
-    let kills_process = matches!(undo, Undo::Start(_) | Undo::Replace(_));
-    let label = step_label(step, &nodes);
-    let replaces_node = matches!(undo, Undo::Replace(_));
+    let kills_process = matches!(undo, Undo::Start(_) | Undo::Replace(_) | Undo::StartOrReplace(_));
+    let label = step_label(step, &nodes) + &damage;
+    let replaces_node = matches!(undo, Undo::Replace(_) | Undo::StartOrReplace(_));
     let record =
         FaultRecord { label, nodes, from_ms: at_ms, until_ms: u64::MAX, kills_process, replaces_node };
     Ok(ActiveFault { record, undo })
@@ -180,6 +188,13 @@ pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
                 node + 1
             );
             world.replace(node)
+        }
+        Undo::StartOrReplace(node) => {
+            world.start(node)?;
+            match world.await_healthy(EXIT_TIMEOUT) {
+                Err(_) if world.worker(node).is_none() => world.replace(node),
+                healthy => healthy,
+            }
         }
         Undo::FileLimit(node, pid, limit) => partial::restore_files(world, node, pid, limit),
         Undo::RightTrunk => partial::apply_trunk(world, 0),

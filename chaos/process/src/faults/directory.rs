@@ -1,5 +1,5 @@
-//! Backs up a data directory and later restores it in place, file by file, as a backup program does. The restore cannot
-//! be detected from the directory alone.
+//! Faults of a data directory: damage to one file, and a restore in place, file by file, as a backup program does. That
+//! restore cannot be detected from the directory alone.
 
 use crate::world::World;
 use anyhow::Context;
@@ -27,6 +27,37 @@ pub(super) fn restore(world: &World, node: usize) -> anyhow::Result<()> {
     let (from, to) = (backup_dir(world, node), world.data(node));
     prune(&from, &to)?;
     copy(&from, &to)
+}
+
+/// Flips a bit of one file, cuts it short or deletes it. Returns the damage in words.
+pub(super) fn damage_one_file(data: &Path, draw: u64) -> anyhow::Result<String> {
+    let (files, draw) = (files_in(data)?, usize::try_from(draw)?);
+    let file = files.get(draw % files.len().max(1)).context("the node has no file")?;
+    let mut bytes = fs::read(file)?;
+    let at = draw / 1_000 % bytes.len();
+    let how = match (draw / 100 % 3, bytes.get_mut(at)) {
+        (0, Some(byte)) => {
+            *byte ^= 1;
+            fs::write(file, bytes).map(|()| "has a flipped bit")
+        }
+        (1, _) => fs::write(file, bytes.get(..at).unwrap_or_default()).map(|()| "is cut short"),
+        _ => fs::remove_file(file).map(|()| "is deleted"),
+    };
+    Ok(format!(": {} {}", file.strip_prefix(data)?.display(), how?))
+}
+
+/// The files that have any content, in a fixed order.
+fn files_in(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        let (path, found) = entry.and_then(|entry| Ok((entry.path(), entry.metadata()?)))?;
+        match found.is_dir() {
+            true => files.extend(files_in(&path)?),
+            false => files.extend((found.is_file() && found.len() > 0).then_some(path)),
+        }
+    }
+    files.sort();
+    Ok(files)
 }
 
 /// Copies a directory recursively, overwriting existing files in place. Skips sockets.

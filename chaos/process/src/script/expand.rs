@@ -35,6 +35,11 @@ const TARGETS: [Target; 6] =
 /// Replaces each `random` step with generated steps.
 pub(super) fn expand_random(steps: &mut Vec<Spanned<Step>>, seed: u64) {
     let mut rng = Rng(seed);
+    for step in steps.iter_mut().filter(|step| step.value.fault == Fault::DamagedFile) {
+        // The first numbers of neighbouring seeds are alike.
+        rng.below(1);
+        step.value.draw = rng.below(u64::MAX);
+    }
     let is_random =
         |step: &mut Spanned<Step>| matches!(step.value.fault, Fault::Random | Fault::RandomPartial);
     let random: Vec<Spanned<Step>> = steps.extract_if(.., is_random).collect();

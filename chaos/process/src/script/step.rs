@@ -65,6 +65,8 @@ pub(crate) enum Fault {
     WipedDirectory,
     /// The node dies and its data directory is restored from an old backup.
     RestoredDirectory,
+    /// The node dies, and one of its files is damaged.
+    DamagedFile,
     /// The wall clock jumps.
     ClockJump,
     /// A tenant exceeds its call rate limit.
@@ -129,6 +131,9 @@ pub(crate) struct Step {
     /// The number of random faults.
     #[serde(default)]
     pub(crate) faults: Option<u32>,
+    /// From the seed. Selects the file that is damaged, and the damage.
+    #[serde(skip)]
+    pub(crate) draw: u64,
 }
 
 impl Step {
@@ -148,6 +153,7 @@ impl Step {
             per_second: None,
             ports: None,
             faults: None,
+            draw: 0,
         }
     }
 }
@@ -225,6 +231,7 @@ fn parameters(fault: Fault) -> (&'static [&'static str], &'static [&'static str]
         | Fault::FileLimit
         | Fault::TornTail
         | Fault::WipedDirectory
+        | Fault::DamagedFile
         | Fault::RestoredDirectory => (&["node"], &[]),
         Fault::Partition => (&[], &["node", "site"]),
         Fault::OneWay => (&["node", "direction"], &[]),
