@@ -348,6 +348,20 @@ groups:
         annotations:
           summary: "Two survivors were forced apart, and both run"
           runbook: deploy/runbooks/quorum-lost.md
+      - alert: TandemLostNodeServed
+        expr: max(tandem_alerts{job="tandem", kind="lost_node_served"}) > 0
+        for: 15s
+        labels: {severity: page, kind: lost_node_served}
+        annotations:
+          summary: "A node that was declared lost has writes that the cluster lacks, and is not salvaged yet"
+          runbook: deploy/runbooks/quorum-lost.md
+      - alert: TandemRestoredCopy
+        expr: max(tandem_alerts{job="tandem", kind="restored_copy"}) > 0
+        for: 15s
+        labels: {severity: page, kind: restored_copy}
+        annotations:
+          summary: "A restored cluster holds back because of its original, or has replaced one of which nodes still run"
+          runbook: deploy/runbooks/restore.md
       - alert: TandemStateDiverged
         expr: max(tandem_alerts{job="tandem", kind="state_diverged"}) > 0
         for: 15s
