@@ -10,6 +10,7 @@ import { ClusterTime } from "./ClusterTime";
 import { ClusterVersion } from "./ClusterVersion";
 import { NodeDetails } from "./NodeDetails";
 import { PhoneFailover } from "./PhoneFailover";
+import { Losses, RestoredCopy } from "./Recovery";
 import { SurvivalMode } from "./SurvivalMode";
 
 /** The causes of calls that neither party wanted to end. */
@@ -81,10 +82,12 @@ export default function ClusterPage() {
         {(cluster) => (
           <>
             <QuorumAlert cluster={cluster} />
+            <RestoredCopy restore={cluster.recovery?.restore} />
             <Summary cluster={cluster} />
             <Section title="Sites and nodes">
               <ClusterMap cluster={cluster}>{(node) => <NodeDetails node={node} cluster={cluster} />}</ClusterMap>
             </Section>
+            {cluster.recovery && <Losses recovery={cluster.recovery} />}
             <May to="GET /v1/cluster/survival">
               <SurvivalMode hasQuorum={cluster.quorum} />
             </May>
