@@ -4,6 +4,7 @@
 
 mod bundled;
 mod damage;
+mod released;
 mod remote;
 mod upkeep;
 mod witness;
@@ -22,6 +23,7 @@ use crate::node::Node;
 use crate::rpc::Method;
 use crate::storage::files::{has_free_space, hash_of};
 use crate::version::read_message;
+pub(crate) use released::ReleasedFiles;
 pub use remote::RemoteFiles;
 pub(crate) use upkeep::run;
 
@@ -97,7 +99,11 @@ impl Node {
             return Err(StoreFileError::TooLong);
         }
         let node = Arc::clone(self);
-        let hash = blocking(move || node.files.write(&bytes)).await?;
+        let write = move || {
+            node.shared.released_files.note_arrival(hash_of(&bytes));
+            node.files.write(&bytes)
+        };
+        let hash = blocking(write).await?;
         let replicated = self.replicate(hash).await;
         if self.is_witness() {
             self.remove_file(hash).await;

@@ -13,6 +13,17 @@ impl Cluster {
         self.node().others().into_iter().chain([self.node_id()]).collect()
     }
 
+    /// The files that this node still keeps after their rows were deleted. Any may be an erased person's. Blocks.
+    pub fn released_files(&self) -> io::Result<BTreeSet<FileHash>> {
+        // A node that is behind has not seen all rows of its files.
+        let is_current = self.node().lease().holds();
+        let released = self.node().shared.released_files.at(&self.view());
+        if is_current || released.iter().all(|hash| !self.node().files.has(*hash)) {
+            return Ok(released);
+        }
+        Err(io::Error::other("this node has no lease, and cannot tell which of its files are unreferenced"))
+    }
+
     /// Deletes this node's copies of these files at once, except those that the state still refers to. Blocks.
     pub fn delete_unreferenced_files(&self, mut hashes: BTreeSet<FileHash>) -> io::Result<()> {
         self.node().arrange_bundles()?;

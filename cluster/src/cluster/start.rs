@@ -123,6 +123,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let shared = Arc::new(Shared::new(identity.node, incarnation, config.timing.terms()));
     shared.learn_names(names::Cache::load(data).names());
     shared.halt.load(data)?;
+    shared.released_files.note_start(files.all());
     let survival = crate::survival::Survival::open(data, identity.node, incarnation)?;
     let newest_seen = Arc::new(NewestSeen::new(Arc::clone(&shared), Arc::clone(&starts)));
     let (term, position) = stores.log.end();

@@ -109,7 +109,7 @@ struct Sorted {
 }
 
 impl Sorted {
-    fn of(node: &Node, view: &State) -> Sorted {
+    fn of(node: &Node, view: &Arc<State>) -> Sorted {
         let needed = witness::kept_files(view, node.record.role);
         let missing = needed.iter().copied().filter(|hash| !node.files.has(*hash)).collect();
         let mut unreferenced = node.files.all();
@@ -121,6 +121,7 @@ impl Sorted {
             false => view.movable_files().map(|(hash, _)| hash).filter(|hash| spare.contains(hash)).collect(),
         };
         unreferenced.retain(|hash| !moved.contains(hash));
+        node.shared.released_files.note_scan(view, &unreferenced);
         Sorted { missing, moved, unreferenced }
     }
 }

@@ -112,6 +112,7 @@ impl Machine {
         if batch.proposals.iter().any(|proposal| proposal.command == Command::Tick) {
             self.shared.retain_for_hash(position, &self.state);
         }
+        self.shared.released_files.note_entry(self.state.time, batch);
         self.publish_entry(received_us);
         let own = (self.shared.node, self.shared.incarnation);
         self.shared.call_metrics.count(own, &self.state, batch, &applied);

@@ -268,6 +268,20 @@ fn old_records_expire_on_every_disk_but_wait_for_their_feed() {
     assert_eq!(restored_cdrs(&demo), demo.json(4, &["cdrs", "--tenant", "acme"]));
 }
 
+#[test]
+fn an_erasure_deletes_the_file_of_a_message_that_was_purged_just_before() {
+    let demo = start();
+    let (zelda, ben) = (demo.account(), demo.account());
+    leave_voicemail(&demo, &zelda, &ben);
+    eventually(SOON, "the copies", || (1..=3).all(|node| stored_files(&demo, node) == 1).then_some(()));
+    for list in ["/v1/tenants/acme/messages", "/v1/tenants/acme/trash"] {
+        let id = demo.items(1, list)[0]["id"].to_string().replace('"', "");
+        assert_eq!(demo.request(1, "DELETE", &format!("{list}/{id}"), "").unwrap().0, 204, "{list}");
+    }
+    run(&demo, 1, &["erase", "--tenant", "acme", "--number", &zelda.number, "--yes", "--wait"]);
+    assert_eq!([1, 2, 3].map(|node| stored_files(&demo, node)), [0; 3]);
+}
+
 /// The archive is of release 1.0.0, and has one inbound call.
 #[test]
 fn an_imported_cdr_loses_its_numbers_at_its_retention_time_although_a_younger_one_precedes_it() {

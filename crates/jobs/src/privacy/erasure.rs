@@ -104,6 +104,7 @@ fn clean_disk(cluster: &Cluster, data: &Path, view: &State) -> io::Result<Vec<(S
     let files = || view.privacy.open_erasures().flat_map(|(_, erasure)| &erasure.files).copied().collect();
     leftovers::delete(data, view)?;
     cluster.delete_unreferenced_files(files())?;
+    cluster.delete_unreferenced_files(cluster.released_files()?)?;
     cleanup::erase(data, &cluster.archive(), view)?;
     let digests = cluster.archive().remove_erased(view).map_err(io::Error::other)?;
     // A fetch that was under way may have stored a file again.

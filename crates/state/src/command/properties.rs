@@ -2,8 +2,8 @@
 
 use super::{Command, IntegrationAction};
 use crate::calls::{CallChange, CallEvent, NewCall};
-use crate::config::ConfigChange;
-use crate::ids::CallId;
+use crate::config::{AnyResource, ConfigChange, Object};
+use crate::ids::{CallId, FileHash};
 use crate::registrations::UnbindReason;
 
 impl Command {
@@ -177,6 +177,19 @@ impl Command {
     /// Whether this is a lease command. These are compare-and-set operations, and bypass the deduplication window.
     pub fn is_lease_command(&self) -> bool {
         matches!(self, Command::Renew { .. } | Command::ExpireLease { .. } | Command::EndLease { .. })
+    }
+}
+
+impl ConfigChange {
+    /// The file that the change stores, if a call can have made it.
+    pub fn stored_audio(&self) -> Option<FileHash> {
+        let ConfigChange::Put { resource, .. } = self else { return None };
+        match resource {
+            AnyResource::VoicemailMessage(message) => Some(message.sound),
+            AnyResource::Recording(recording) => Some(recording.sound),
+            AnyResource::Object(file) => Object::mailbox_in(&file.name).map(|_| file.hash),
+            _ => None,
+        }
     }
 }
 

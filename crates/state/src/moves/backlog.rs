@@ -11,7 +11,7 @@ use crate::billing::money::Money;
 use crate::calls::{Cdr, Initiator};
 use crate::command::{Command, IntegrationAction, Principal};
 use crate::commerce::{Action, GatewayReport, TenantAction};
-use crate::config::{AnyResource, Common, ConfigChange, Kind, Object, Tenant};
+use crate::config::{AnyResource, Common, ConfigChange, Kind, Tenant};
 use crate::emergency::EmergencyCall;
 use crate::ids::{FileHash, TenantId};
 use crate::messaging::chat::{ChatAction, ConversationKey, MessageId};
@@ -50,21 +50,9 @@ impl Late {
     /// The files that the cluster must have before it books the item.
     pub fn files(&self) -> Vec<FileHash> {
         match self {
-            Late::Audio(changes) => changes.iter().filter_map(audio_of).collect(),
+            Late::Audio(changes) => changes.iter().filter_map(ConfigChange::stored_audio).collect(),
             _ => Vec::new(),
         }
-    }
-}
-
-/// The file that a change stores, if a call can have made it.
-fn audio_of(change: &ConfigChange) -> Option<FileHash> {
-    match change {
-        ConfigChange::Put { resource: AnyResource::VoicemailMessage(message), .. } => Some(message.sound),
-        ConfigChange::Put { resource: AnyResource::Recording(recording), .. } => Some(recording.sound),
-        ConfigChange::Put { resource: AnyResource::Object(file), .. } => {
-            Object::mailbox_in(&file.name).map(|_| file.hash)
-        }
-        _ => None,
     }
 }
 
@@ -74,7 +62,7 @@ fn is_local(change: &ConfigChange, by: &Principal) -> bool {
     match change {
         ConfigChange::Put { resource: AnyResource::Subscription(_) | AnyResource::Token(_), .. } => true,
         ConfigChange::Put { resource: AnyResource::Object(_), .. } => {
-            is_by_node && audio_of(change).is_none()
+            is_by_node && change.stored_audio().is_none()
         }
         ConfigChange::Put { .. } => false,
         ConfigChange::Remove { kind, .. } => is_by_node || matches!(kind, Kind::Tenant | Kind::Token),
@@ -135,7 +123,7 @@ fn interception<'a>(
             }
             let mut lasting = changes.iter().filter(|change| !is_local(change, by));
             let tenant = lasting.find_map(|change| changed_tenant(state, change))?;
-            let is_audio = changes.first().and_then(audio_of).is_some();
+            let is_audio = changes.first().and_then(ConfigChange::stored_audio).is_some();
             Some((tenant, is_audio.then(|| Late::Audio(changes.to_vec()))))
         }
         Command::PostEntry { tenant, .. }
