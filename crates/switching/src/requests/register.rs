@@ -43,6 +43,10 @@ impl RequestHandler {
                 let offered = push::capabilities(ctx.view, |_| true);
                 return self.answer(request, with_capabilities(Answer::of(status), offered));
             }
+            // This may be the retransmission of a request that a lost node has committed, but not answered.
+            Plan::Refused { status: 500, .. } => {
+                return self.answer(request, Answer::of(500).with(Header::RetryAfter, "1"));
+            }
             Plan::Refused { status, min_expires_s } => {
                 let min = min_expires_s.map(|seconds| seconds.to_string());
                 return self.answer(request, Answer::of(status).with_optional(Header::MinExpires, min));

@@ -199,6 +199,18 @@ fn a_registration_goes_through_the_log_once_and_a_refresh_does_not() {
     assert_eq!(status(&refresh), Some(200));
 }
 
+#[test]
+fn a_registration_that_a_lost_node_has_committed_is_told_to_come_again() {
+    let (mut lost, mut successor) = (Harness::new(), Harness::new());
+    let Some(Output::QueueTask(mut task)) = lost.registers(1).pop() else { panic!("expected a task") };
+    task.handle_input(&lost.node.context(&lost.state, 2_000), task::Input::Start);
+    let Some(task::Output::Propose(command)) = task.poll_output() else { panic!("expected a proposal") };
+    apply(&mut successor.state, 2_000, *command);
+    let outputs = successor.registers(1);
+    let Some(Output::Answer(_, answer)) = outputs.last() else { panic!("{outputs:?}") };
+    assert!(answer.status == 500 && answer.headers.contains(&(Header::RetryAfter, "1".into())), "{answer:?}");
+}
+
 /// Runs a registration whose proposals all have this outcome. Returns the number of proposals and the response status.
 fn registered_with(outcome: Option<Outcome>) -> (usize, u16) {
     let mut harness = Harness::new();
