@@ -1,11 +1,20 @@
 // The provider's or the reseller's customers, their balances, and their fraud blocks.
 
-import { Button, Group } from "@mantine/core";
+import { Group } from "@mantine/core";
 import { Building2, Plus, ShieldCheck, Wallet } from "lucide-react";
-import { Link } from "wouter";
 import { type Schemas, useAll, useSession } from "../api";
 import { t } from "../i18n";
-import { DataTable, Page, PageTabs, StatusBadge, formatAmount, formatNumber, humanize, tenantPath } from "../kit";
+import {
+  DataTable,
+  LinkButton,
+  Page,
+  PageTabs,
+  StatusBadge,
+  formatAmount,
+  formatNumber,
+  humanize,
+  tenantPath,
+} from "../kit";
 import { labelOf, tenantName } from "../kit/names";
 import { May } from "../kit/rights";
 import { type Customer, balanceTone, usePlanTitle } from "./account";
@@ -14,9 +23,9 @@ import { StandingBadge } from "./standing/StandingBadge";
 
 const newCustomer = (
   <May to="PUT /v1/tenants/{tenant}">
-    <Button component={Link} href="/customers/new" leftSection={<Plus size={16} />}>
+    <LinkButton href="/customers/new" leftSection={<Plus size={16} />}>
       {t("Add customer")}
-    </Button>
+    </LinkButton>
   </May>
 );
 
@@ -163,9 +172,9 @@ const Blocks = () => (
 export default function CustomerList() {
   const { role, tenant } = useSession();
   const ownAccount = role === "reseller" && tenant && (
-    <Button component={Link} href={tenantPath(tenant)} variant="default">
+    <LinkButton href={tenantPath(tenant)} variant="default">
       {t("Your own account")}
-    </Button>
+    </LinkButton>
   );
   return (
     <Page

@@ -2,12 +2,11 @@
 
 import { Alert, Box, Button, Group, Text } from "@mantine/core";
 import { Grid3x3, Voicemail } from "lucide-react";
-import { Link } from "wouter";
 import { ownExtension, useGet, useSession, useTenant } from "../api";
 import { CallBackButton, canCallBack } from "../calls/history/CallBackButton";
 import type { Interaction } from "../calls/history/display";
 import { t } from "../i18n";
-import { Loaded, Page, Section, TextLink, tenantPath } from "../kit";
+import { LinkButton, Loaded, Page, Section, TextLink, tenantPath } from "../kit";
 import { forwardText } from "../pbx/extensions/findings";
 import { usePhone } from "../phone";
 import { Entry } from "../phone/History";
@@ -79,8 +78,7 @@ export default function StartPage() {
           <Button flex="auto" h={44} leftSection={<Grid3x3 size={18} />} onClick={openPanel}>
             {t("Keypad")}
           </Button>
-          <Button
-            component={Link}
+          <LinkButton
             href={tenantPath(tenant, "voicemail")}
             flex="auto"
             h={44}
@@ -89,7 +87,7 @@ export default function StartPage() {
             rightSection={<UnreadBadge />}
           >
             {t("Voicemail")}
-          </Button>
+          </LinkButton>
         </Group>
       )}
       <MobileCallForm />

@@ -1,12 +1,10 @@
 // Opens a call flow in the editor: the browser's draft if there is one, and otherwise the saved flow.
 
-import { Button } from "@mantine/core";
 import { Workflow } from "lucide-react";
 import { useState } from "react";
-import { Link } from "wouter";
 import { useMay, useTenant } from "../api";
 import { t } from "../i18n";
-import { EmptyState, Loaded, Page, tenantPath, useParam } from "../kit";
+import { EmptyState, LinkButton, Loaded, Page, tenantPath, useParam } from "../kit";
 import { type Draft, readDraft } from "./editor/storage";
 import { EditorContext, useEditorState } from "./editor/useEditor";
 import { Workspace } from "./editor/Workspace";
@@ -28,9 +26,9 @@ function OpenFlow({ tenant, name, saved }: { tenant: string; name: string; saved
   );
   if (draft) return <Editor {...{ tenant, draft, isReadOnly }} />;
   const back = (
-    <Button component={Link} href={tenantPath(tenant, "flows")} variant="default">
+    <LinkButton href={tenantPath(tenant, "flows")} variant="default">
       {t("All call flows")}
-    </Button>
+    </LinkButton>
   );
   return (
     <Page title={name}>

@@ -5,6 +5,7 @@ import { type ReactNode, useContext } from "react";
 import { Link } from "wouter";
 import { SessionContext } from "../api/session";
 import { t } from "../i18n";
+import { useCanOpen } from "./canOpen";
 import { type HistoryOf, HistorySection } from "./HistorySection";
 import { FailedReads } from "./states";
 
@@ -28,14 +29,16 @@ const MAX_WIDTH = { narrow: 820, normal: 1280, full: undefined };
 export function Page(props: PageProps) {
   const { title, description, breadcrumbs, badge, actions, width = "normal", history, children } = props;
   const brand = useContext(SessionContext)?.brand?.name;
+  const canOpen = useCanOpen();
+  const trail = breadcrumbs?.filter(({ href }) => canOpen(href)) ?? [];
   useDocumentTitle(brand ? `${title} · ${brand}` : title);
   return (
     <Stack gap="lg" maw={MAX_WIDTH[width]} mx="auto">
       <div>
-        {breadcrumbs && (
+        {trail.length > 0 && (
           <nav aria-label={t("Breadcrumbs")}>
             <Breadcrumbs mb={6} separatorMargin={4} separator={<ChevronRight size={14} />}>
-              {breadcrumbs.map(({ label, href }) => (
+              {trail.map(({ label, href }) => (
                 <Anchor key={href} component={Link} href={href} size="sm" fw={500}>
                   {label}
                 </Anchor>

@@ -1,10 +1,9 @@
 // Small components that show values.
 
-import { ActionIcon, Anchor, Card, Code, Group, Text, TextInput, Tooltip } from "@mantine/core";
+import { ActionIcon, Card, Code, Group, Text, TextInput, Tooltip } from "@mantine/core";
 import { useClipboard } from "@mantine/hooks";
 import { Check, Copy } from "lucide-react";
 import type { ReactNode } from "react";
-import { Link } from "wouter";
 import { t } from "../i18n";
 import { NO_VALUE } from "./format";
 import { toast } from "./toast";
@@ -16,14 +15,6 @@ export function StatusBadge({ tone = "neutral", children }: { tone?: Tone; child
     <span className="status-badge" data-tone={tone}>
       {children}
     </span>
-  );
-}
-
-export function TextLink({ href, children }: { href: string; children: ReactNode }) {
-  return (
-    <Anchor component={Link} href={href} inherit className="text-link">
-      {children}
-    </Anchor>
   );
 }
 

@@ -16,6 +16,7 @@ export { toE164, toSlug } from "./form/tidy";
 export { type FormErrors, type FormState, useForm } from "./form/useForm";
 export * from "./format";
 export * from "./hooks";
+export { LinkButton, TextLink } from "./links";
 export { Page, Section } from "./Page";
 export { PageTabs } from "./PageTabs";
 export { QrCode } from "./QrCode";

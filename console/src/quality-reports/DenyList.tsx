@@ -1,10 +1,8 @@
 // The rules that keep phone models and firmware versions from registering and calling.
 
-import { Button } from "@mantine/core";
 import { Ban, Plus } from "lucide-react";
-import { Link } from "wouter";
 import type { Schemas } from "../api";
-import { DataTable, Page } from "../kit";
+import { DataTable, LinkButton, Page } from "../kit";
 import { May } from "../kit/rights";
 
 function firmwareText({ firmware, firmware_min: min, firmware_max: max }: Schemas["DeniedPhone"]) {
@@ -15,9 +13,9 @@ function firmwareText({ firmware, firmware_min: min, firmware_max: max }: Schema
 export default function DenyList() {
   const add = (
     <May to="PUT /v1/denied-phones/{key}">
-      <Button component={Link} href="/denied-phones/new" leftSection={<Plus size={16} />}>
+      <LinkButton href="/denied-phones/new" leftSection={<Plus size={16} />}>
         Add rule
-      </Button>
+      </LinkButton>
     </May>
   );
   return (

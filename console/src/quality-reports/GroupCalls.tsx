@@ -1,15 +1,23 @@
 // The calls behind one row of the quality report.
 
-import { Button, Group, Select } from "@mantine/core";
+import { Group, Select } from "@mantine/core";
 import { Ban, History } from "lucide-react";
-import { Link } from "wouter";
 import { useMay } from "../api";
 import { Callee, type Cdr, CustomerLink, Party, StartTime } from "../calls/display";
 import { faultLabel, faultTone } from "../calls/faults";
 import { scopedPath, useScope } from "../calls/scope";
 import { PeriodPicker, usePeriod } from "../dashboard/period";
 import { t } from "../i18n";
-import { type Column, DataTable, Page, StatusBadge, formatDuration, formatPercent, useUrlState } from "../kit";
+import {
+  type Column,
+  DataTable,
+  LinkButton,
+  Page,
+  StatusBadge,
+  formatDuration,
+  formatPercent,
+  useUrlState,
+} from "../kit";
 import { type Grouping, formatScore, nameOf, periodParameters } from "./groups";
 
 const AUDIO = [
@@ -67,14 +75,9 @@ function useGroup() {
 function DenyButton({ model, firmware }: { model: string; firmware: string }) {
   const draft = new URLSearchParams({ model, firmware: firmware === "unknown" ? "" : firmware });
   return (
-    <Button
-      component={Link}
-      href={`/denied-phones/new?${draft.toString()}`}
-      variant="default"
-      leftSection={<Ban size={16} />}
-    >
+    <LinkButton href={`/denied-phones/new?${draft.toString()}`} variant="default" leftSection={<Ban size={16} />}>
       {t("Add to deny list")}
-    </Button>
+    </LinkButton>
   );
 }
 

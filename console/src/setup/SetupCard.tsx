@@ -1,10 +1,9 @@
 import { Button } from "@mantine/core";
 import { useLocalStorage } from "@mantine/hooks";
 import type { ReactNode } from "react";
-import { Link } from "wouter";
 import { useTenant } from "../api";
 import { t } from "../i18n";
-import { Section, tenantPath } from "../kit";
+import { LinkButton, Section, tenantPath } from "../kit";
 import { progressText, useProgress } from "./progress";
 
 function Invitation({ onHide }: { onHide: () => void }): ReactNode {
@@ -15,9 +14,9 @@ function Invitation({ onHide }: { onHide: () => void }): ReactNode {
       <Button variant="default" onClick={onHide}>
         {t("Hide")}
       </Button>
-      <Button component={Link} href={tenantPath(tenant, "setup")}>
+      <LinkButton href={tenantPath(tenant, "setup")}>
         {t("Guided set-up")}
-      </Button>
+      </LinkButton>
     </>
   );
   return <Section title={t("Set up your phone system")} description={progressText(progress)} actions={actions} />;

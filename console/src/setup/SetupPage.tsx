@@ -2,11 +2,10 @@
 
 import { Button, Group } from "@mantine/core";
 import { type ReactNode, Suspense, lazy, useState } from "react";
-import { Link } from "wouter";
 import { useTenant } from "../api";
 import { useEmergency } from "../emergency/queries";
 import { t } from "../i18n";
-import { Page, Section, StatusBadge, tenantPath } from "../kit";
+import { LinkButton, Page, Section, StatusBadge, tenantPath } from "../kit";
 import { NEW } from "../pbx/names";
 import { PeopleButtons } from "../pbx/people/PeopleButtons";
 import { MainNumber } from "./MainNumber";
@@ -16,9 +15,9 @@ const GreetingDialog = lazy(() => import("../pbx/greetings/GreetingDialog"));
 
 function PageButton({ parts, children }: { parts: string[]; children: string }): ReactNode {
   return (
-    <Button component={Link} href={tenantPath(useTenant(), ...parts)} variant="default">
+    <LinkButton href={tenantPath(useTenant(), ...parts)} variant="default">
       {children}
-    </Button>
+    </LinkButton>
   );
 }
 

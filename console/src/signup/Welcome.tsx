@@ -8,6 +8,7 @@ import { type Schemas, api, useGet, useSession, useTenant } from "../api";
 import { t } from "../i18n";
 import {
   EmptyState,
+  LinkButton,
   Loaded,
   Page,
   StatusBadge,
@@ -108,9 +109,9 @@ function Ended({ order }: { order: Order }) {
             )
       }
       action={
-        <Button component={Link} href={tenantPath(tenant, "shop")}>
+        <LinkButton href={tenantPath(tenant, "shop")}>
           {t("Open the shop")}
-        </Button>
+        </LinkButton>
       }
     />
   );
@@ -121,9 +122,9 @@ function Ready({ number }: { number?: string | null }) {
   const { available, phase } = usePhone();
   if (!number) {
     const choose = (
-      <Button component={Link} href={tenantPath(tenant, "numbers", "buy")}>
+      <LinkButton href={tenantPath(tenant, "numbers", "buy")}>
         {t("Choose a number")}
-      </Button>
+      </LinkButton>
     );
     return (
       <EmptyState

@@ -1,10 +1,9 @@
 import { Button, Text } from "@mantine/core";
 import { MessageSquare, Send } from "lucide-react";
 import { useState } from "react";
-import { Link } from "wouter";
 import { type Schemas, useAll, useGet, useTenant } from "../api";
 import { t } from "../i18n";
-import { DataTable, NO_VALUE, Page, StatusBadge, TextLink } from "../kit";
+import { DataTable, LinkButton, NO_VALUE, Page, StatusBadge, TextLink } from "../kit";
 import { formatDateTime, formatMoney, formatPhone, tenantPath } from "../kit";
 import { SendSms } from "./SendSms";
 
@@ -57,9 +56,9 @@ export default function SmsLog() {
       description={t("The messages to and from all of your phone numbers. A failed message is free.")}
       actions={
         <>
-          <Button component={Link} href={tenantPath(path.tenant, "sms", "opt-outs")} variant="default">
+          <LinkButton href={tenantPath(path.tenant, "sms", "opt-outs")} variant="default">
             {t("Opt-outs")}
-          </Button>
+          </LinkButton>
           {send}
         </>
       }

@@ -49,16 +49,35 @@ export async function walk(page: Page, inspect: Inspect, further = ["/account"])
 
 const WRITE = /^\s*(Add|Assign|Buy|Cancel|Change|Create|Delete|Edit|Import|Invite|Log in|Restore|Save|Top up|Undo)\b/;
 
-/** The errors and refused requests of all pages in the menu, and the buttons that a read-only role must not have. */
-export function menuFaults(page: Page, isReadOnly: boolean): Promise<string[]> {
+/** Takes links, each with a page that has it, and returns those that lead to "No access". */
+async function closedLinks(page: Page, links: Map<string, string>): Promise<string[]> {
+  const faults: string[] = [];
+  for (const [href, source] of links) {
+    await open(page, href);
+    await settled(page);
+    if (await page.getByRole("heading", { name: "No access" }).count()) faults.push(`${source}: link to ${href}`);
+  }
+  return faults;
+}
+
+/** The errors, refused requests and links of all pages in the menu, and the buttons that a read-only role must lack. */
+export async function menuFaults(page: Page, isReadOnly: boolean): Promise<string[]> {
   const refused: string[] = [];
+  const links = new Map<string, string>();
+  const visited = new Set<string>();
   page.on("response", (response) => response.status() === 403 && refused.push(`403 for ${response.url()}`));
   const inspect = async () => {
     await settled(page);
     const buttons = await page.locator("main .mantine-Button-root:not(:disabled)").allTextContents();
+    visited.add(new URL(page.url()).pathname);
+    for (const href of await hrefs(page, "main a[href^='/']:not(.row-link, [download], [target])")) {
+      links.set(href.replace(/[?#].*/, ""), page.url());
+    }
     const writes = buttons.filter((label) => isReadOnly && WRITE.test(label));
     const faults = [...(await page.evaluate(textFaults)), ...refused.splice(0), ...writes];
     return faults.map((fault) => `${page.url()}: ${fault}`);
   };
-  return walk(page, inspect, []);
+  const faults = await walk(page, inspect, []);
+  for (const path of visited) links.delete(path);
+  return [...faults, ...(await closedLinks(page, links))];
 }

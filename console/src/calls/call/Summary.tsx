@@ -1,11 +1,10 @@
 // The answer to "Why did this call fail?", with a link to where the cause can be removed.
 
-import { Button, Group, Text, ThemeIcon } from "@mantine/core";
+import { Group, Text, ThemeIcon } from "@mantine/core";
 import { PhoneCall, PhoneMissed, PhoneOff } from "lucide-react";
-import { Link } from "wouter";
 import { type Operation, useMay } from "../../api";
 import { t } from "../../i18n";
-import { Section, tenantPath } from "../../kit";
+import { LinkButton, Section, tenantPath } from "../../kit";
 import type { Remedy } from "../causes";
 import { type Cdr, toneOf } from "../display";
 import { diagnose } from "./diagnosis";
@@ -35,9 +34,9 @@ function RemedyLink({ remedy, cdr }: { remedy: Remedy; cdr: Cdr }) {
   // The route tester starts at an extension.
   if (!may(needs) || (remedy === "route" && cdr.direction === "inbound")) return null;
   return (
-    <Button component={Link} href={href} variant="default">
+    <LinkButton href={href} variant="default">
       {label}
-    </Button>
+    </LinkButton>
   );
 }
 

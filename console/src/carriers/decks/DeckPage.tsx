@@ -1,9 +1,7 @@
-import { Button } from "@mantine/core";
 import { Upload } from "lucide-react";
-import { Link } from "wouter";
 import { api, useGet, useMay } from "../../api";
 import { t } from "../../i18n";
-import { ConfirmButton, Loaded, Page, PageTabs, StatusBadge, useNavigate, useParam } from "../../kit";
+import { ConfirmButton, LinkButton, Loaded, Page, PageTabs, StatusBadge, useNavigate, useParam } from "../../kit";
 import { SmsPrices } from "../../sms/SmsPrices";
 import { DECKS, deckPath } from "../paths";
 import { DeckSettings } from "./DeckSettings";
@@ -28,9 +26,9 @@ export default function DeckPage() {
         {t("Delete")}
       </ConfirmButton>
       {mayImport && (
-        <Button component={Link} href={`${deckPath(name)}/import`} leftSection={<Upload size={15} />}>
+        <LinkButton href={`${deckPath(name)}/import`} leftSection={<Upload size={15} />}>
           {t("Import rate sheet")}
-        </Button>
+        </LinkButton>
       )}
     </>
   );

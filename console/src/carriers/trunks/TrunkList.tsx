@@ -1,9 +1,8 @@
-import { Button, Group, Text } from "@mantine/core";
+import { Group, Text } from "@mantine/core";
 import { Cable, Plus } from "lucide-react";
-import { Link } from "wouter";
 import { PeriodSwitch, usePeriod } from "../../dashboard/period";
 import { type Totals, formatPdd, sum, useTraffic } from "../../dashboard/traffic";
-import { type Column, DataTable, Page, TextLink, formatDuration, formatPercent } from "../../kit";
+import { type Column, DataTable, LinkButton, Page, TextLink, formatDuration, formatPercent } from "../../kit";
 import { May } from "../../kit/rights";
 import { deckPath, trunkPath } from "../paths";
 import type { Trunk } from "./model";
@@ -44,9 +43,9 @@ export default function TrunkList() {
   const rows = useTraffic("trunk", usePeriod()).data ?? [];
   const add = (
     <May to="PUT /v1/trunks/{key}">
-      <Button component={Link} href="/trunks/new" leftSection={<Plus size={16} />}>
+      <LinkButton href="/trunks/new" leftSection={<Plus size={16} />}>
         Add trunk
-      </Button>
+      </LinkButton>
     </May>
   );
   return (

@@ -1,9 +1,8 @@
-import { Alert, Button, SimpleGrid } from "@mantine/core";
+import { Alert, SimpleGrid } from "@mantine/core";
 import { Pencil, TriangleAlert } from "lucide-react";
-import { Link } from "wouter";
 import { api, useGet } from "../../api";
 import { formatPdd } from "../../dashboard/traffic";
-import { ConfirmButton, DescriptionList, Loaded, Page, Section, StatusBadge, TextLink } from "../../kit";
+import { ConfirmButton, DescriptionList, LinkButton, Loaded, Page, Section, StatusBadge, TextLink } from "../../kit";
 import { formatPercent, useNavigate, useParam } from "../../kit";
 import { May } from "../../kit/rights";
 import { TRUNKS, deckPath, trunkPath } from "../paths";
@@ -99,15 +98,15 @@ export default function TrunkPage() {
       </ConfirmButton>
       {!query.data.teams && (
         <May to="POST /v1/trunks/{key}/reconciliation">
-          <Button component={Link} href={`${trunkPath(name)}/bill`} variant="default">
+          <LinkButton href={`${trunkPath(name)}/bill`} variant="default">
             Check a bill
-          </Button>
+          </LinkButton>
         </May>
       )}
       <May to="PUT /v1/trunks/{key}">
-        <Button component={Link} href={`${trunkPath(name)}/edit`} leftSection={<Pencil size={15} />}>
+        <LinkButton href={`${trunkPath(name)}/edit`} leftSection={<Pencil size={15} />}>
           Edit
-        </Button>
+        </LinkButton>
       </May>
     </>
   );

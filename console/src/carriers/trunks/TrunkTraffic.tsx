@@ -1,14 +1,12 @@
 // A trunk's past calls.
 
-import { Button } from "@mantine/core";
 import { Phone } from "lucide-react";
-import { Link } from "wouter";
 import { Outcome } from "../../calls/display";
 import { sipStatus } from "../../calls/sipCodes";
 import { Amounts } from "../../dashboard/Amounts";
 import { PeriodSwitch, usePeriod } from "../../dashboard/period";
 import { formatPdd, sum, useTraffic } from "../../dashboard/traffic";
-import { DataTable, Loaded, Section, Stat, StatGrid, formatDateTime, formatDuration } from "../../kit";
+import { DataTable, LinkButton, Loaded, Section, Stat, StatGrid, formatDateTime, formatDuration } from "../../kit";
 import { formatNumber, formatPercent, formatPhone, humanize } from "../../kit";
 import { tenantName } from "../../kit/names";
 
@@ -36,9 +34,9 @@ export function TrunkTraffic({ name }: { name: string }) {
 
 export function RecentCalls({ name }: { name: string }) {
   const all = (
-    <Button component={Link} href={`/cdrs?trunk=${encodeURIComponent(name)}`} variant="default" size="xs">
+    <LinkButton href={`/cdrs?trunk=${encodeURIComponent(name)}`} variant="default" size="xs">
       Search all calls
-    </Button>
+    </LinkButton>
   );
   return (
     <Section title="Recent calls" actions={all}>

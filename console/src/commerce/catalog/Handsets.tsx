@@ -1,9 +1,8 @@
 import { Button } from "@mantine/core";
 import { Boxes, Plus } from "lucide-react";
 import { useState } from "react";
-import { Link } from "wouter";
 import { type Schemas, api, useAll, useCurrent } from "../../api";
-import { ConfirmButton, DataTable, FormDialog, Page, PageTabs, SelectField, StatusBadge } from "../../kit";
+import { ConfirmButton, DataTable, FormDialog, LinkButton, Page, PageTabs, SelectField, StatusBadge } from "../../kit";
 import { type Option, TextField, TextLink, formatDate, formatMac, tenantPath, useForm } from "../../kit";
 import { tenantName } from "../../kit/names";
 import { labelOf } from "../fields";
@@ -53,9 +52,9 @@ const holder = ({ tenant }: Handset) =>
 const NO_PRODUCT = {
   description: "First add a product of the type Handset, with the model and its price.",
   action: (
-    <Button component={Link} href="/products" variant="default">
+    <LinkButton href="/products" variant="default">
       Go to products
-    </Button>
+    </LinkButton>
   ),
 };
 

@@ -1,8 +1,6 @@
-import { Button } from "@mantine/core";
 import { Hash } from "lucide-react";
-import { Link } from "wouter";
 import { type Schemas, api, useMay } from "../../api";
-import { ConfirmButton, DataTable, Page, PageTabs, StatusBadge, TextLink, type Tone } from "../../kit";
+import { ConfirmButton, DataTable, LinkButton, Page, PageTabs, StatusBadge, TextLink, type Tone } from "../../kit";
 import { formatDate, formatMoney, formatPhone, tenantPath } from "../../kit";
 import { tenantName } from "../../kit/names";
 import { May } from "../../kit/rights";
@@ -81,9 +79,9 @@ const Numbers = () => (
         "Add a range of your own numbers. Numbers that customers buy from a supplier or port in also appear here.",
       action: (
         <May to="GET /v1/number-ranges">
-          <Button component={Link} href="/inventory?tab=ranges">
+          <LinkButton href="/inventory?tab=ranges">
             Go to ranges
-          </Button>
+          </LinkButton>
         </May>
       ),
     }}

@@ -1,8 +1,7 @@
-import { Anchor, Button, Group } from "@mantine/core";
+import { Anchor, Group } from "@mantine/core";
 import { Plus, UserPlus } from "lucide-react";
-import { Link } from "wouter";
 import { type Schemas, api } from "../../api";
-import { ConfirmButton, CopyButton, DataTable, Page, formatMoney, plural } from "../../kit";
+import { ConfirmButton, CopyButton, DataTable, LinkButton, Page, formatMoney, plural } from "../../kit";
 import { tenantName } from "../../kit/names";
 import { SetupSteps } from "../SetupSteps";
 
@@ -39,9 +38,9 @@ const remove = ({ name = "" }: SignupPage) => (
 
 export default function SignupPages() {
   const add = (
-    <Button component={Link} href="/signup-pages/new" leftSection={<Plus size={16} />}>
+    <LinkButton href="/signup-pages/new" leftSection={<Plus size={16} />}>
       Add sign-up page
-    </Button>
+    </LinkButton>
   );
   return (
     <Page title="Sign-up pages" description="A company picks a plan and a number, pays, and can call." actions={add}>

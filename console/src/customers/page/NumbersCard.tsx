@@ -1,8 +1,7 @@
-import { Button, Text } from "@mantine/core";
-import { Link } from "wouter";
+import { Text } from "@mantine/core";
 import { type Schemas, useGet } from "../../api";
 import { t } from "../../i18n";
-import { Loaded, Section, SimpleTable, formatPhone, tenantPath } from "../../kit";
+import { LinkButton, Loaded, Section, SimpleTable, formatPhone, tenantPath } from "../../kit";
 import { type Names, useNames } from "../../kit/names";
 
 const SHOWN = 5;
@@ -23,9 +22,9 @@ export function NumbersCard({ tenant }: { tenant: string }) {
   const dids = useGet("/v1/tenants/{tenant}/numbers", { path: { tenant }, query: { q: "+", limit: SHOWN } });
   const names = useNames();
   const manage = (
-    <Button component={Link} href={tenantPath(tenant, "numbers")} size="xs" variant="default">
+    <LinkButton href={tenantPath(tenant, "numbers")} size="xs" variant="default">
       {t("Manage numbers")}
-    </Button>
+    </LinkButton>
   );
   const total = dids.data?.total;
   return (

@@ -1,9 +1,7 @@
-import { Button } from "@mantine/core";
 import { useState } from "react";
-import { Link } from "wouter";
 import { useGet, useSession } from "../../api";
 import { t } from "../../i18n";
-import { Loaded, Page, tenantPath } from "../../kit";
+import { LinkButton, Loaded, Page, tenantPath } from "../../kit";
 import { Created } from "./Created";
 import { Wizard } from "./Wizard";
 import type { Provisioned } from "./provision";
@@ -17,9 +15,9 @@ export default function NewCustomer() {
   const [result, setResult] = useState<Provisioned>();
   if (result) {
     const open = (
-      <Button component={Link} href={tenantPath(result.tenant)}>
+      <LinkButton href={tenantPath(result.tenant)}>
         {t("Open customer")}
-      </Button>
+      </LinkButton>
     );
     return (
       <Page

@@ -1,10 +1,19 @@
 import { Button, Group, SegmentedControl, Text } from "@mantine/core";
 import { FileText, Voicemail } from "lucide-react";
 import type { ReactElement } from "react";
-import { Link } from "wouter";
 import { useAll, useSession, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
-import { AudioPlayer, DataTable, Page, StatusBadge, TextLink, tenantPath, useAction, useUrlState } from "../../kit";
+import {
+  AudioPlayer,
+  DataTable,
+  LinkButton,
+  Page,
+  StatusBadge,
+  TextLink,
+  tenantPath,
+  useAction,
+  useUrlState,
+} from "../../kit";
 import { formatDateTime, formatDuration, formatPhone } from "../../kit";
 import { MAILBOXES as SHARED, labelOf } from "../../pbx/mailboxes/mailbox";
 import { Transcript } from "../../speech/Transcript";
@@ -96,9 +105,9 @@ export default function VoicemailPage(): ReactElement {
             <SegmentedControl aria-label={t("Mailbox")} data={MAILBOXES} value={mailbox} onChange={setMailbox} />
           )}
           {extension !== undefined && (
-            <Button component={Link} href={tenantPath(tenant, "voicemail", "greetings")} variant="default">
+            <LinkButton href={tenantPath(tenant, "voicemail", "greetings")} variant="default">
               {t("Greetings")}
-            </Button>
+            </LinkButton>
           )}
         </>
       }

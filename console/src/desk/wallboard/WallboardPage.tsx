@@ -1,10 +1,9 @@
 import { Button, SegmentedControl } from "@mantine/core";
 import { Headset } from "lucide-react";
 import { type ReactElement, Suspense, lazy } from "react";
-import { Link } from "wouter";
 import { useAll, useGet, useMay, useMayAdminister, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { EmptyState, Loaded, Page, Section, tenantPath, useUrlState } from "../../kit";
+import { EmptyState, LinkButton, Loaded, Page, Section, tenantPath, useUrlState } from "../../kit";
 import { May } from "../../kit/rights";
 import { Agents } from "./Agents";
 import { MonitorBar } from "./MonitorBar";
@@ -19,9 +18,9 @@ const POLL_MS = 2_000;
 function NoAgents({ tenant, seesQueues }: { tenant: string; seesQueues: boolean }): ReactElement {
   const mayCreate = useMayAdminister("PUT /v1/tenants/{tenant}/queues/{key}");
   const action = (
-    <Button component={Link} href={tenantPath(tenant, "queues")}>
+    <LinkButton href={tenantPath(tenant, "queues")}>
       {t("Go to queues")}
-    </Button>
+    </LinkButton>
   );
   return (
     <Section>

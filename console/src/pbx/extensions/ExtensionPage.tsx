@@ -1,10 +1,8 @@
-import { Button } from "@mantine/core";
 import { Suspense, lazy } from "react";
-import { Link } from "wouter";
 import { api, useGet, useIsLimited, useMay, useSession, useTenant } from "../../api";
 import { CallHandlingForm } from "../../desk/CallHandlingForm";
 import { t } from "../../i18n";
-import { Loaded, Loading, Page, PageTabs, tenantPath, useParam } from "../../kit";
+import { LinkButton, Loaded, Loading, Page, PageTabs, tenantPath, useParam } from "../../kit";
 import { DeleteButton } from "../DeleteButton";
 import { RemoveButton } from "../people/RemoveButton";
 import { EXTENSION, RegistrationBadge } from "./extension";
@@ -34,9 +32,9 @@ export default function ExtensionPage() {
           remove={() => api.delete(EXTENSION, { path })}
         />
       )}
-      <Button component={Link} href={`${tenantPath(tenant, "history")}?extension=${number}`} variant="default">
+      <LinkButton href={`${tenantPath(tenant, "history")}?extension=${number}`} variant="default">
         {t("View calls")}
-      </Button>
+      </LinkButton>
     </>
   );
   return (

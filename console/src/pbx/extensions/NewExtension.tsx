@@ -1,10 +1,9 @@
 import { Button, Group, Modal, Stack } from "@mantine/core";
 import { useState } from "react";
-import { Link } from "wouter";
 import { api, useTenant } from "../../api";
 import { LocationField } from "../../emergency/fields";
 import { t } from "../../i18n";
-import { FieldRow, FormDialog, SwitchField, TextField, tenantPath, useForm } from "../../kit";
+import { FieldRow, FormDialog, LinkButton, SwitchField, TextField, tenantPath, useForm } from "../../kit";
 import { Quote } from "../../shop/Quote";
 import { digitsError, toNumber } from "../names";
 import { refuseUsedNumber, useNumbers } from "../routing/numbers";
@@ -82,9 +81,9 @@ export function NewExtension({ onClose }: { onClose: () => void }) {
       <Stack>
         <SipSettings {...created} />
         <Group justify="flex-end" gap="xs">
-          <Button component={Link} href={tenantPath(tenant, "extensions", created.number)} variant="default">
+          <LinkButton href={tenantPath(tenant, "extensions", created.number)} variant="default">
             {t("Open extension")}
-          </Button>
+          </LinkButton>
           <Button onClick={onClose}>{t("Done")}</Button>
         </Group>
       </Stack>

@@ -1,19 +1,17 @@
-import { Button } from "@mantine/core";
 import { Inbox, Plus } from "lucide-react";
 import type { ReactElement } from "react";
-import { Link } from "wouter";
 import { useMay, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { DataTable, Page, tenantPath } from "../../kit";
+import { DataTable, LinkButton, Page, tenantPath } from "../../kit";
 import { NEW } from "../names";
 import { MAILBOX, MAILBOXES } from "./mailbox";
 
 export default function MailboxList(): ReactElement {
   const tenant = useTenant();
   const add = useMay()(`PUT ${MAILBOX}`) && (
-    <Button component={Link} href={tenantPath(tenant, "mailboxes", NEW)} leftSection={<Plus size={16} />}>
+    <LinkButton href={tenantPath(tenant, "mailboxes", NEW)} leftSection={<Plus size={16} />}>
       {t("Add shared mailbox")}
-    </Button>
+    </LinkButton>
   );
   return (
     <Page

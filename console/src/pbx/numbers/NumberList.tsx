@@ -1,13 +1,22 @@
 import { Alert, Button, List } from "@mantine/core";
 import { Hash, Plus, ShoppingBag } from "lucide-react";
 import { useState } from "react";
-import { Link } from "wouter";
 import { type Schemas, api, useGet, useMayAdminister, useSession, useTenant } from "../../api";
 import { useReferenceWarnings } from "../../emergency/queries";
 import { RegistrationBadge, useLocationOfDid } from "../../emergency/registration";
 import { t } from "../../i18n";
 import { ServerWarning } from "../../i18n/ServerText";
-import { DataTable, FormDialog, Page, StatusBadge, TextField, formatPhone, tenantPath, useForm } from "../../kit";
+import {
+  DataTable,
+  FormDialog,
+  LinkButton,
+  Page,
+  StatusBadge,
+  TextField,
+  formatPhone,
+  tenantPath,
+  useForm,
+} from "../../kit";
 import { formatAmount, toE164 } from "../../kit";
 import { sellsNumbers, useCatalog, useSubscriptions } from "../../shop/catalog";
 import { digitsError } from "../names";
@@ -79,12 +88,12 @@ function Warnings() {
 function OrderButtons({ tenant }: { tenant: string }) {
   return (
     <>
-      <Button component={Link} href={tenantPath(tenant, "port-orders", "new")} variant="default">
+      <LinkButton href={tenantPath(tenant, "port-orders", "new")} variant="default">
         {t("Port numbers in")}
-      </Button>
-      <Button component={Link} href={tenantPath(tenant, "numbers", "buy")} leftSection={<ShoppingBag size={16} />}>
+      </LinkButton>
+      <LinkButton href={tenantPath(tenant, "numbers", "buy")} leftSection={<ShoppingBag size={16} />}>
         {t("Buy a number")}
-      </Button>
+      </LinkButton>
     </>
   );
 }

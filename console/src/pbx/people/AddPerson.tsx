@@ -2,11 +2,10 @@
 
 import { Alert, Button, Divider, Group, Modal, Stack } from "@mantine/core";
 import { type ReactNode, useState } from "react";
-import { Link } from "wouter";
 import { type Schemas, api, useTenant } from "../../api";
 import { DidField, LocationField } from "../../emergency/fields";
 import { t } from "../../i18n";
-import { FieldRow, FormDialog, ROLE_LABELS, SelectField, SwitchField, TextField } from "../../kit";
+import { FieldRow, FormDialog, LinkButton, ROLE_LABELS, SelectField, SwitchField, TextField } from "../../kit";
 import { MultiPickerField, tenantPath, useForm } from "../../kit";
 import { PhoneField } from "../../kit/form/PhoneField";
 import { Quote } from "../../shop/Quote";
@@ -80,9 +79,9 @@ export default function AddPerson({ onClose }: { onClose: () => void }): ReactNo
         {(mailed || mail_error) && <InvitationResult email={email} invitation={added} />}
         <Group justify="flex-end" gap="xs">
           {mac && (
-            <Button component={Link} href={tenantPath(tenant, "phones", mac)} variant="default">
+            <LinkButton href={tenantPath(tenant, "phones", mac)} variant="default">
               {t("Set up the desk phone")}
-            </Button>
+            </LinkButton>
           )}
           <Button variant="default" onClick={() => setAdded(undefined)}>
             {t("Add another person")}

@@ -1,13 +1,12 @@
 // Imports a list of people, after a preview.
 
-import { Alert, Button, FileInput, List } from "@mantine/core";
+import { Alert, FileInput, List } from "@mantine/core";
 import { Upload } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { Link } from "wouter";
 import { ApiError, type Schemas, api, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ImportNote } from "../../i18n/ServerText";
-import { Form, Page, Section, SwitchField, tenantPath, useField, useForm, useNavigate } from "../../kit";
+import { Form, LinkButton, Page, Section, SwitchField, tenantPath, useField, useForm, useNavigate } from "../../kit";
 import { Quote } from "../../shop/Quote";
 import { ReadingHelp, TABLE_FILES } from "../phones/ImportPage";
 import { ColumnMapping } from "../phones/ImportPreview";
@@ -139,9 +138,9 @@ export default function ImportPeople(): ReactNode {
   const list = tenantPath(useTenant(), "extensions");
   const [imported, setImported] = useState<Report>();
   const done = (
-    <Button component={Link} href={list}>
+    <LinkButton href={list}>
       {t("Done")}
-    </Button>
+    </LinkButton>
   );
   return (
     <Page

@@ -1,10 +1,9 @@
 import { Button } from "@mantine/core";
 import { Upload, UserPlus } from "lucide-react";
 import { type ReactNode, Suspense, lazy, useState } from "react";
-import { Link } from "wouter";
 import { useMay, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { tenantPath } from "../../kit";
+import { LinkButton, tenantPath } from "../../kit";
 
 const AddPerson = lazy(() => import("./AddPerson"));
 
@@ -16,9 +15,9 @@ export function PeopleButtons(): ReactNode {
   const href = tenantPath(tenant, "import-people");
   return (
     <>
-      <Button component={Link} href={href} variant="default" leftSection={<Upload size={16} />}>
+      <LinkButton href={href} variant="default" leftSection={<Upload size={16} />}>
         {t("Import people")}
-      </Button>
+      </LinkButton>
       <Button leftSection={<UserPlus size={16} />} onClick={() => setAdding(true)}>
         {t("Add person")}
       </Button>

@@ -1,9 +1,7 @@
-import { Button } from "@mantine/core";
 import { LayoutGrid, Plus } from "lucide-react";
-import { Link } from "wouter";
 import { useAll, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { DataTable, Page, tenantPath } from "../../kit";
+import { DataTable, LinkButton, Page, tenantPath } from "../../kit";
 import { May } from "../../kit/rights";
 import { NEW } from "../names";
 import { KEY_PROFILES } from "./models";
@@ -13,9 +11,9 @@ export default function KeyProfileList() {
   const phones = useAll("/v1/tenants/{tenant}/devices", { path: { tenant } }).data;
   const add = (
     <May to="PUT /v1/tenants/{tenant}/key-profiles/{key}">
-      <Button component={Link} href={tenantPath(tenant, "key-profiles", NEW)} leftSection={<Plus size={16} />}>
+      <LinkButton href={tenantPath(tenant, "key-profiles", NEW)} leftSection={<Plus size={16} />}>
         {t("Add key profile")}
-      </Button>
+      </LinkButton>
     </May>
   );
   return (

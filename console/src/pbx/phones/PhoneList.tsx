@@ -1,10 +1,9 @@
 import { Button } from "@mantine/core";
 import { Plus, Router, Upload } from "lucide-react";
 import { useState } from "react";
-import { Link } from "wouter";
 import { useAll, useMay, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
-import { DataTable, Page, Section, StatusBadge, TextLink, formatMac, tenantPath } from "../../kit";
+import { DataTable, LinkButton, Page, Section, StatusBadge, TextLink, formatMac, tenantPath } from "../../kit";
 import { LinkCreator } from "../LinkCreator";
 import { useExtensionLabel } from "../useExtensionLabel";
 import { KEY_PROFILES, VENDOR_OPTIONS, modelLabel } from "./models";
@@ -43,17 +42,12 @@ export default function PhoneList() {
   const [isAdding, setAdding] = useState(false);
   const actions = useMay()("POST /v1/tenants/{tenant}/devices") && (
     <>
-      <Button
-        component={Link}
-        href={tenantPath(tenant, "phones", "import")}
-        variant="default"
-        leftSection={<Upload size={15} />}
-      >
+      <LinkButton href={tenantPath(tenant, "phones", "import")} variant="default" leftSection={<Upload size={15} />}>
         {t("Import list")}
-      </Button>
-      <Button component={Link} href={tenantPath(tenant, "key-profiles")} variant="default">
+      </LinkButton>
+      <LinkButton href={tenantPath(tenant, "key-profiles")} variant="default">
         {t("Key profiles")}
-      </Button>
+      </LinkButton>
       <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
         {t("Add desk phone")}
       </Button>

@@ -1,9 +1,18 @@
-import { Button, Switch } from "@mantine/core";
+import { Switch } from "@mantine/core";
 import { Gauge } from "lucide-react";
-import { Link } from "wouter";
 import { useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { DurationField, FieldRow, Loaded, NumberField, Section, SelectField, SwitchField, tenantPath } from "../../kit";
+import {
+  DurationField,
+  FieldRow,
+  LinkButton,
+  Loaded,
+  NumberField,
+  Section,
+  SelectField,
+  SwitchField,
+  tenantPath,
+} from "../../kit";
 import { useField } from "../../kit";
 import { CallLabelSection, labelBody } from "../CallLabelSection";
 import { rangeError, toOptions } from "../fields";
@@ -135,9 +144,9 @@ export default function QueuePage() {
     enabled: Boolean(name),
   });
   const wallboard = (
-    <Button component={Link} href={tenantPath(tenant, "wallboard")} variant="default" leftSection={<Gauge size={15} />}>
+    <LinkButton href={tenantPath(tenant, "wallboard")} variant="default" leftSection={<Gauge size={15} />}>
       {t("Open wallboard")}
-    </Button>
+    </LinkButton>
   );
   return (
     <RoutedPage type={QUEUE} actions={wallboard}>

@@ -1,12 +1,20 @@
 // The page and the form that ring groups, business hours, queues and conferences share.
 
-import { Button } from "@mantine/core";
 import { Plus } from "lucide-react";
 import type { ReactNode } from "react";
-import { Link } from "wouter";
 import { api, apiUrl, useMay, useMayAdminister, useTenant, useUrl } from "../../api";
 import { t } from "../../i18n";
-import { ConfirmButton, FieldRow, Form, type FormErrors, type FormState, Page, Section, TextField } from "../../kit";
+import {
+  ConfirmButton,
+  FieldRow,
+  Form,
+  type FormErrors,
+  type FormState,
+  LinkButton,
+  Page,
+  Section,
+  TextField,
+} from "../../kit";
 import { tenantPath, useForm, useNavigate, useParam } from "../../kit";
 import { NEW, toDisplayName, toKey } from "../names";
 import { join } from "./destination";
@@ -47,9 +55,9 @@ export function AddButton({ type }: { type: Routed }) {
   const href = tenantPath(useTenant(), type.page, NEW);
   if (!useMayAdminister(`PUT ${PATHS[type.kind]}`)) return null;
   return (
-    <Button component={Link} href={href} leftSection={<Plus size={16} />}>
+    <LinkButton href={href} leftSection={<Plus size={16} />}>
       {type.texts.add}
-    </Button>
+    </LinkButton>
   );
 }
 

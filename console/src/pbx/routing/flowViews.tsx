@@ -1,12 +1,19 @@
 // Shared by the pages of ring groups and business hours, as views of call flows.
 
-import { Button, TextInput } from "@mantine/core";
+import { TextInput } from "@mantine/core";
 import { Search, SearchX, Workflow } from "lucide-react";
 import type { ReactNode } from "react";
-import { Link } from "wouter";
 import { type Schemas, useAll, useGet, useTenant } from "../../api";
 import { t, uncapitalize } from "../../i18n";
-import { type Column, EmptyState, type EmptyStateProps, Loaded, SimpleTable, matchesSearch } from "../../kit";
+import {
+  type Column,
+  EmptyState,
+  type EmptyStateProps,
+  LinkButton,
+  Loaded,
+  SimpleTable,
+  matchesSearch,
+} from "../../kit";
 import { formatPhone, tenantPath, useUrlState } from "../../kit";
 import type { Flow } from "./destination";
 import { numbersOf, useNumbers } from "./numbers";
@@ -41,14 +48,9 @@ export function FlowPage({ type, children }: { type: FlowType; children: (props:
       />
     );
   const editor = (
-    <Button
-      component={Link}
-      href={tenantPath(tenant, "flows", name)}
-      variant="default"
-      leftSection={<Workflow size={15} />}
-    >
+    <LinkButton href={tenantPath(tenant, "flows", name)} variant="default" leftSection={<Workflow size={15} />}>
       {t("Open as call flow")}
-    </Button>
+    </LinkButton>
   );
   return (
     <RoutedPage type={type} actions={editor}>

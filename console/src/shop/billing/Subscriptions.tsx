@@ -1,9 +1,7 @@
-import { Button } from "@mantine/core";
 import { Package } from "lucide-react";
-import { Link } from "wouter";
 import { type Schemas, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { Loaded, Section, SimpleTable, TextLink, formatAmount, formatPhone, tenantPath } from "../../kit";
+import { LinkButton, Loaded, Section, SimpleTable, TextLink, formatAmount, formatPhone, tenantPath } from "../../kit";
 import { useName } from "../../kit/names";
 import { May } from "../../kit/rights";
 import { CancelAddon } from "../CancelAddon";
@@ -43,9 +41,9 @@ export function Subscriptions() {
   const total = `${t("{amount} a month", { amount: formatAmount(monthly, currency) })}${tax_is_added ? t(", plus tax") : ""}.`;
   const shop = (
     <May to="POST /v1/tenants/{tenant}/orders">
-      <Button component={Link} href={tenantPath(tenant, "shop")} size="xs" variant="default">
+      <LinkButton href={tenantPath(tenant, "shop")} size="xs" variant="default">
         {t("Open the shop")}
-      </Button>
+      </LinkButton>
     </May>
   );
   const cancel = ({ kind, name, title, can_cancel, customer }: Subscription) =>

@@ -1,9 +1,7 @@
-import { Button } from "@mantine/core";
 import { ReceiptText } from "lucide-react";
-import { Link } from "wouter";
 import { useTenant } from "../../api";
 import { t } from "../../i18n";
-import { DataTable, Page, formatAmount, formatDateTime, tenantPath } from "../../kit";
+import { DataTable, LinkButton, Page, formatAmount, formatDateTime, tenantPath } from "../../kit";
 import { May } from "../../kit/rights";
 import { ORDER_STATES, OrderBadge, stateOptions, summaryOf } from "../states";
 
@@ -11,9 +9,9 @@ export default function OrderList() {
   const tenant = useTenant();
   const shop = (
     <May to="POST /v1/tenants/{tenant}/orders">
-      <Button component={Link} href={tenantPath(tenant, "shop")}>
+      <LinkButton href={tenantPath(tenant, "shop")}>
         {t("Open the shop")}
-      </Button>
+      </LinkButton>
     </May>
   );
   return (

@@ -1,9 +1,7 @@
-import { Button } from "@mantine/core";
 import { ArrowRightLeft, Plus } from "lucide-react";
-import { Link } from "wouter";
 import { useSession, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { DataTable, Page, formatDate, formatDateTime, formatPhone, tenantPath } from "../../kit";
+import { DataTable, LinkButton, Page, formatDate, formatDateTime, formatPhone, tenantPath } from "../../kit";
 import { May } from "../../kit/rights";
 import { PORT_STATES, StateBadge, stateOptions } from "../states";
 import type { Port } from "./portForm";
@@ -18,15 +16,15 @@ export default function PortList() {
     <>
       {useSession().role === "operator" && (
         <May to="POST /v1/tenants/{tenant}/port-orders">
-          <Button component={Link} href={`${form}?direction=out`} variant="default">
+          <LinkButton href={`${form}?direction=out`} variant="default">
             {t("Port numbers out")}
-          </Button>
+          </LinkButton>
         </May>
       )}
       <May to="POST /v1/tenants/{tenant}/port-orders">
-        <Button component={Link} href={form} leftSection={<Plus size={16} />}>
+        <LinkButton href={form} leftSection={<Plus size={16} />}>
           {t("Port numbers in")}
-        </Button>
+        </LinkButton>
       </May>
     </>
   );

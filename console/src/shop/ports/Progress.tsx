@@ -2,10 +2,9 @@
 
 import { Button } from "@mantine/core";
 import type { ReactNode } from "react";
-import { Link } from "wouter";
 import { errorText } from "../../api";
 import { language, t } from "../../i18n";
-import { formatDateTime, tenantPath, useAction } from "../../kit";
+import { LinkButton, formatDateTime, tenantPath, useAction } from "../../kit";
 import { Notice } from "../Notice";
 import { type Port, submit } from "./portForm";
 
@@ -37,14 +36,13 @@ function NextSteps({ port: { tenant, id, state, missing } }: { port: Port }) {
           {t("Submit port order")}
         </Button>
       )}
-      <Button
+      <LinkButton
         size="xs"
         variant={isReady ? "default" : "filled"}
-        component={Link}
         href={tenantPath(tenant, "port-orders", id, "edit")}
       >
         {state !== "draft" ? t("Correct the order") : isReady ? t("Edit") : t("Complete the order")}
-      </Button>
+      </LinkButton>
     </>
   );
 }

@@ -1,10 +1,9 @@
-import { Button, SimpleGrid, Stack, Title } from "@mantine/core";
+import { SimpleGrid, Stack, Title } from "@mantine/core";
 import { Hash, ShoppingBag } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { Link } from "wouter";
 import { useSession, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
-import { EmptyState, Loaded, Page, Section, TextLink, tenantPath } from "../../kit";
+import { EmptyState, LinkButton, Loaded, Page, Section, TextLink, tenantPath } from "../../kit";
 import { PayDialog } from "../billing/PayDialog";
 import { PaymentResult } from "../billing/PaymentResult";
 import { type Catalog, productsOf, sellsNumbers, useCatalog } from "../catalog";
@@ -81,9 +80,9 @@ export default function ShopPage() {
   const [tenant, catalog] = [useTenant(), useCatalog()];
   const tax = catalog.data?.tax_is_added ? ` ${t("Prices exclude tax.")}` : "";
   const buy = (
-    <Button component={Link} href={tenantPath(tenant, "numbers", "buy")} leftSection={<Hash size={16} />}>
+    <LinkButton href={tenantPath(tenant, "numbers", "buy")} leftSection={<Hash size={16} />}>
       {t("Buy a number")}
-    </Button>
+    </LinkButton>
   );
   return (
     <Page
