@@ -158,6 +158,11 @@ async fn tenants_extensions_and_numbers_are_created_updated_and_deleted() {
         node.get(number).await.body,
         json!({"number": "+443", "to": {"extension": "7"}, "emergency_registration": null, "emergency_trunk": null})
     );
+    let tenant = node.tenant_token("initech").await;
+    for (method, body) in [("GET", None), ("PUT", Some(&json!({"to": {"extension": "7"}})))] {
+        let own = node.request(method, number, &tenant, body, &[]).await;
+        assert_eq!((own.status, own.body.get("emergency_trunk")), (200, None), "a tenant sees no carrier");
+    }
     let taken = put("/v1/tenants/initech/numbers/+441", json!({"to": {"extension": "7"}})).await;
     assert_eq!(taken.status, 409, "the number belongs to acme");
 
@@ -174,7 +179,7 @@ async fn only_the_export_shows_a_device_secret_and_a_device_keeps_its_extension_
     let path = "/v1/tenants/acme/devices/001565aabbcc";
     let phone = json!({"vendor": "yealink", "model": "t54w", "extension": "101"});
     let shown = json!({"mac": "001565aabbcc", "vendor": "yealink", "model": "t54w", "extension": "101",
-        "managed_security": true, "surplus_keys": 0});
+        "managed_security": true, "surplus_keys": 0, "provisioned_at": null});
     let created = node.request("PUT", path, &operator, Some(&phone), &[]).await;
     assert_eq!((created.status, &created.body), (200, &shown));
     assert_eq!(node.get("/v1/tenants/acme/devices").await.body["items"], json!([shown]));
@@ -219,7 +224,7 @@ async fn a_trunk_belongs_to_the_provider_and_hides_its_password() {
         "from": ["192.0.2.7/32"], "prefixes": [], "shows": "own"});
     let stats = json!({"calls": 0, "taken_percent": 100, "answered_percent": 100, "rings_after_ms": 0, "mos_x100": 0,
         "demoted": 0, "registration_failure": 0, "registration": null, "registration_error": null,
-        "last_error": null, "accepted_percent": null, "asr_percent": null, "pdd_ms": null});
+        "last_error": null, "accepted_percent": null, "asr_percent": null, "pdd_ms": null, "ping": null});
     let shown: serde_json::Map<_, _> =
         [shown, stats].iter().flat_map(|part| part.as_object().unwrap().clone()).collect();
     let created = node.request("PUT", "/v1/trunks/carrier-a", &operator, Some(&trunk), &[]).await;

@@ -153,12 +153,8 @@ pub(super) fn show(
     let (tenant, _) = owner(session, kind, tenant)?;
     let mut to_json = to_json_for(session, tenant, one);
     let now = |live: &LiveField| (live.name.to_owned(), (live.value)(&session.view, tenant, one.key()));
-    let sees_private = session.only_extension().is_none_or(|own| own == one.key());
-    let visible = kind
-        .info()
-        .live_fields
-        .iter()
-        .filter(|live| sees_private || !kind.info().private.contains(&live.name));
+    let hidden = hidden_fields(session, one);
+    let visible = kind.info().live_fields.iter().filter(|live| !hidden.contains(&live.name));
     if let Some(fields) = to_json.as_object_mut() {
         fields.extend(visible.map(now));
     }
@@ -315,7 +311,7 @@ pub(super) async fn store(
     let id = id.ok_or_else(|| Problem::conflict("the tenant was deleted concurrently"))?;
     let shown = match session.identity.limited_to {
         Some(_) => to_json_for(session, *id, &*one),
-        None => to_json(&view, *id, &*one),
+        None => without_hidden(session, &*one, to_json(&view, *id, &*one)),
     };
     Ok(done.map(|position| JsonResponse::ok(position, shown).with_etag(etag)))
 }
@@ -435,11 +431,15 @@ pub(super) fn hidden_fields(session: &Session, one: &DynResource) -> &'static [&
 }
 
 fn to_json_for(session: &Session, tenant: TenantId, one: &DynResource) -> Value {
-    let (mut to_json, hidden) = (to_json(&session.view, tenant, one), hidden_fields(session, one));
-    if let Some(fields) = to_json.as_object_mut() {
+    without_hidden(session, one, to_json(&session.view, tenant, one))
+}
+
+fn without_hidden(session: &Session, one: &DynResource, mut json: Value) -> Value {
+    let hidden = hidden_fields(session, one);
+    if let Some(fields) = json.as_object_mut() {
         fields.retain(|name, _| !hidden.contains(&name.as_str()));
     }
-    to_json
+    json
 }
 
 /// A resource's fields without its secrets.
