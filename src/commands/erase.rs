@@ -13,7 +13,7 @@ use super::{scoped, with_client};
 use crate::cli::Remote;
 use crate::cli::erase::{PersonArgs, PersonCommand};
 use crate::client::{Client, segment};
-use crate::failure::refused;
+use crate::failure::{Failure, refused};
 use crate::output::{print, progress, show, table};
 
 const POLL: Duration = Duration::from_millis(500);
@@ -143,8 +143,10 @@ async fn export(client: Client, person: &PersonArgs, file: &Path) -> anyhow::Res
     let path = scoped(Some(&person.tenant), &format!("personal-data/export?number={number}"));
     if let Err(error) = client.read_file(&path, &mut to).await {
         let _ = std::fs::remove_file(file);
-        // A download that breaks off has no room for its cause. The preview reads the same records, but no audio.
-        personal_data(&client, person).await?;
+        // Only a download that breaks off has no cause and no hint.
+        if error.is::<Failure>() {
+            return Err(error);
+        }
         let hint = "see the node's log, and `tandem list object_stores` if one has the person's audio";
         return Err(refused(format!("the export has failed: {error:#}"), hint));
     }

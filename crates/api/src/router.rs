@@ -19,12 +19,13 @@ use crate::idempotency::{self, Running};
 use crate::problem::Problem;
 use crate::route_table::RouteTable;
 
-/// The routes that take a whole tenant, or another system's export, or a month of its CDRs.
+/// The routes that take a whole tenant, or another system's export, or a month of its CDRs, or all its records.
 const SLOW_ROUTES: &[&str] = &[
     "/v1/imports",
     "/v1/tenant-archives",
     "/v1/trunks/{key}/reconciliation",
     "/v1/tenants/{tenant}/migration/rehearsal",
+    "/v1/tenants/{tenant}/personal-data/export",
 ];
 /// How many times the usual timeout they get.
 const SLOW_FACTOR: u32 = 10;
@@ -103,8 +104,11 @@ pub(crate) fn time_allowed(limits: &Limits, request: &Request) -> Duration {
 
 async fn limit_time(State(limits): State<Limits>, request: Request, next: Next) -> Result<Response, Problem> {
     let allowed = time_allowed(&limits, &request);
-    let response = tokio::time::timeout(allowed, next.run(request)).await;
-    response.map_err(|_| Problem::timeout("the request timed out; a change may still be applied"))
+    let detail = match request.method().is_safe() {
+        true => "the request timed out",
+        false => "the request timed out; a change may still be applied",
+    };
+    tokio::time::timeout(allowed, next.run(request)).await.map_err(|_| Problem::timeout(detail))
 }
 
 fn on_panic(_: Box<dyn std::any::Any + Send>) -> Response {

@@ -62,7 +62,14 @@ fn a_closed_month_moves_stays_readable_is_erased_there_and_returns() {
     assert!(send(&demo, 1, "DELETE", STORE, &Value::Null).1.contains("still holds history"));
 
     assert!(s3.signal("-STOP"));
-    assert_eq!(send(&demo, 2, "GET", SMS, &Value::Null).0, 503);
+    let (status, problem) = send(&demo, 2, "GET", SMS, &Value::Null);
+    assert!(status == 503 && problem.contains(r#""waits_for":"object_store""#), "{status} {problem}");
+    let file = demo.dir.join("sender.zip").display().to_string();
+    let (_, _, error) = demo.cli(2, &["export-person", "--tenant", "acme", "--number", SENDER, &file]);
+    assert!(
+        error.contains("object store that is not available") && error.contains("list object_stores"),
+        "{error}"
+    );
     await_store(&demo, 1, "the error", |store| store["last_error"].is_string());
     assert!(s3.signal("-CONT"));
     assert_eq!(texts(&demo, 2), before);

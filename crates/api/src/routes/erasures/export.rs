@@ -6,7 +6,9 @@ use std::io::{self, BufWriter, Write};
 use axum::body::Body;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use futures_util::StreamExt;
 use serde_json::{Value, json};
+use tandem_cluster::archive::ArchiveError;
 use tandem_cluster::{Cluster, FoundAudio};
 use tandem_state::archive::{ArchivePayload, Stream};
 use tandem_state::bundles::{BundleRow, BundledItem, FileRef};
@@ -27,6 +29,7 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::audio::stored::unreadable;
 use crate::routes::nodes::backup::ChunkWriter;
 use crate::session::Session;
 use crate::time::rfc3339;
@@ -59,22 +62,28 @@ pub(super) async fn download(
 ) -> Result<Response, Problem> {
     let (person, permit) = (person(&session, &tenant, &query.number)?, scan_permit(&api, &session).await?);
     write_audit_record(&api, &session, None, format!("export a person's data in tenant {tenant}")).await?;
-    let ((chunks, receiver), cluster) = (mpsc::channel(CHUNKS_MAX), api.cluster.clone());
+    let ((chunks, mut receiver), cluster) = (mpsc::channel(CHUNKS_MAX), api.cluster.clone());
     tokio::task::spawn_blocking(move || {
         let zip = ZipWriter::new_stream(BufWriter::with_capacity(CHUNK_BYTES, ChunkWriter(chunks.clone())));
         let mut export =
             Export { cluster, view: &session.view, person, zip, is_abandoned: &|| chunks.is_closed() };
         let written = export.write(session.is_operator());
-        if let Err(error) = &written {
+        if let Err(error) = written {
             tracing::warn!(%error, "the export of a person's data failed");
             // This aborts the response before the file's directory, so that nobody takes a part for the whole.
-            let _ = chunks.blocking_send(Err(io::Error::other(error.to_string())));
+            let _ = chunks.blocking_send(Err(error));
         }
         let _ = export.zip.finish().map(|rest| rest.into_inner().flush());
         drop(permit);
     });
-    let body =
+    // Once the response has begun, it has no room for the cause of a failure.
+    let first = tokio::time::timeout(2 * api.limits.request_timeout, receiver.recv()).await.ok().flatten();
+    let first = first
+        .transpose()
+        .map_err(|error| error.downcast::<ArchiveError>().map_or_else(unreadable, Problem::from))?;
+    let rest =
         futures_util::stream::unfold(receiver, |mut from| async move { Some((from.recv().await?, from)) });
+    let body = futures_util::stream::iter(first.map(Ok)).chain(rest);
     let name = "attachment; filename=\"personal-data.zip\"";
     let headers = [(header::CONTENT_TYPE, "application/octet-stream"), (header::CONTENT_DISPOSITION, name)];
     Ok((headers, Body::from_stream(body)).into_response())
