@@ -76,6 +76,8 @@ fn a_node_that_is_killed_at_each_step_of_the_migration_loses_nothing_and_drops_n
         await_rejoined(&demo, 3, node);
     }
     let mut call = ConnectedCall::begin(&demo, (1, 2));
+    // These phones send no RTP, and the restarts can outlast the media timeout.
+    call.renegotiate("sendonly");
     stop(&demo, 3);
 
     let mut kills = 0;
@@ -106,7 +108,7 @@ fn a_node_that_is_killed_at_each_step_of_the_migration_loses_nothing_and_drops_n
         eventually(SOON * 3, "all data", || (data(&demo, node) == before).then_some(()));
         assert!(demo.items(node, "/v1/audit?limit=500").ends_with(&audit), "at n{node}");
     }
-    call.renegotiate("sendonly");
+    call.renegotiate("sendrecv");
     call.hang_up();
     let (code, out, error) = demo.cli(1, &["cluster", "hash"]);
     assert_eq!(code, 0, "{out}{error}");

@@ -64,7 +64,9 @@ fn with_the_version_held_all_nodes_go_back_to_the_previous_release_with_all_data
     assert_eq!(demo.json(1, &["cluster", "version"])["active"], NEWEST_APPLY_VERSION - 1);
     let data =
         |node| ["/v1/tenants/acme/cdrs", "/v1/tenants/acme/numbers"].map(|path| demo.items(node, path));
-    let before = data(1);
+    let mut before = data(1);
+    // The previous release does not show this field, which is not stored.
+    before[1].iter_mut().for_each(|number| drop(number.as_object_mut().unwrap().remove("emergency_trunk")));
     assert_eq!(before[0].len(), 2);
 
     replace_all(&previous);
