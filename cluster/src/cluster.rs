@@ -613,9 +613,9 @@ impl Cluster {
         self.node().failed().await
     }
 
-    /// Whether this node has [failed](Cluster::failed) for a reason that no restart cures.
+    /// Whether this node has [failed](Cluster::failed) because a higher generation has replaced it.
     pub fn is_out_for_good(&self) -> bool {
-        self.node().refusals.is_fatal()
+        self.node().generation.is_superseded()
     }
 
     /// Whether this node considers itself the leader. The answer may be stale.

@@ -46,10 +46,6 @@ impl Refusals {
         self.fatal.send_replace(Some(why));
     }
 
-    pub(crate) fn is_fatal(&self) -> bool {
-        self.fatal.borrow().is_some()
-    }
-
     /// Resolves with the reason when this node has to exit.
     pub(crate) async fn fatal(&self) -> String {
         let why = self.fatal.subscribe().wait_for(Option::is_some).await.ok().and_then(|why| why.clone());

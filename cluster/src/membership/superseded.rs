@@ -65,6 +65,10 @@ impl Generation {
         }
     }
 
+    pub(crate) fn is_superseded(&self) -> bool {
+        self.higher.borrow().is_some()
+    }
+
     async fn superseded(&self) -> Option<u64> {
         *self.higher.subscribe().wait_for(Option::is_some).await.ok()?
     }
