@@ -2,7 +2,7 @@
 //! turn the third into a single-node cluster. A lost node that returns stops itself.
 
 use crate::support::alerts::{await_cleared, await_raised};
-use crate::support::demo::{Demo, tandem};
+use crate::support::demo::{Demo, clock_offset, tandem};
 use crate::support::eventually;
 use crate::support::phone::Phone;
 use serde_json::json;
@@ -117,7 +117,8 @@ fn an_old_majority_that_has_served_stays_out_for_good_and_is_alerted_until_it_is
     demo.kill_watchdogs(&[1, 2, 3]);
     let (code, message) = force_quorum(&demo, 3, &["n1", "n2"], &id);
     assert_eq!(code, 0, "{message}");
-    [1, 2].into_iter().for_each(|node| demo.restart(node));
+    // With their clocks ahead, the salvaged payment is dated before its original.
+    [1, 2].into_iter().for_each(|node| demo.restart_with_env(node, &clock_offset("+2h")));
     eventually(LONG, "the old majority has a quorum", || {
         (demo.get(1, "/readyz").ok()?.0 == 200).then_some(())
     });
@@ -151,6 +152,8 @@ fn an_old_majority_that_has_served_stays_out_for_good_and_is_alerted_until_it_is
         code == 0 && error.contains("1 payments brought over") && error.contains("only-there"),
         "{error}"
     );
+    let (_, _, error) = demo.cli(3, &["salvage", &demo.dir.join("n1/data").to_string_lossy()]);
+    assert!(error.contains("0 payments brought over"), "{error}");
     let (code, _, error) = demo.cli(3, &["salvage", "--accept-lost-writes", "n9"]);
     assert!(code == 1 && error.contains("no node that was declared lost"), "{error}");
     let (code, _, error) = demo.cli(3, &["salvage", "--accept-lost-writes", "n2"]);

@@ -16,6 +16,9 @@ use crate::views::SalvageView;
 
 /// Ledger entries read at once.
 const PAGE: usize = 500;
+/// The search goes on for this many pages before the salvaged entry's time, because the two sides' clocks can differ.
+const EARLIER_PAGES: usize = 20;
+const SALVAGED: &str = "salvaged entry ";
 
 pub(super) enum Outcome {
     Booked,
@@ -64,10 +67,13 @@ pub(super) async fn book_if_new(
     Ok(committed.outcome.map_or_else(|refusal| Outcome::Left(refusal.to_string()), |_| Outcome::Booked))
 }
 
-/// The reason under which a payment is booked here. A repeated salvage recognises it.
+/// The reason under which a payment is booked here. It names the first booking, also after a chain of salvages.
 fn reason_of(salvaged: &LedgerEntry) -> String {
     let LedgerEntry { number, at, entry, .. } = salvaged;
-    truncate(&format!("salvaged entry {number} of {}: {}", rfc3339(*at), entry.reason), ACTION_MAX).to_owned()
+    if entry.reason.starts_with(SALVAGED) {
+        return entry.reason.clone();
+    }
+    truncate(&format!("{SALVAGED}{number} of {}: {}", rfc3339(*at), entry.reason), ACTION_MAX).to_owned()
 }
 
 /// `None` if the ledger has nothing that could be this entry.
@@ -85,24 +91,23 @@ fn look_up(archive: &Archive, salvaged: &LedgerEntry) -> Result<Option<Outcome>,
 }
 
 fn look_up_later(archive: &Archive, salvaged: &LedgerEntry) -> Result<Option<Outcome>, Problem> {
-    let (reason, mut cursor, mut similar) = (reason_of(salvaged), None, None);
+    let (reason, mut cursor, mut similar, mut earlier_pages) = (reason_of(salvaged), None, None, 0);
     loop {
         let page = archive.ledger(salvaged.tenant, cursor.as_deref(), PAGE)?;
-        let is_last = page.next_cursor.is_none() || page.items.last().is_none_or(|own| own.at < salvaged.at);
+        earlier_pages += usize::from(page.items.last().is_none_or(|own| own.at < salvaged.at));
         let is_alike = |own: &&LedgerEntry| {
-            own.at >= salvaged.at
-                && (own.entry.kind, own.entry.amount) == (salvaged.entry.kind, salvaged.entry.amount)
+            (own.entry.kind, own.entry.amount) == (salvaged.entry.kind, salvaged.entry.amount)
         };
         for own in page.items.iter().filter(is_alike) {
-            if own.entry.reason == reason {
+            if reason_of(own) == reason {
                 return Ok(Some(Outcome::Known));
             }
-            if !own.entry.reason.starts_with("salvaged entry ") {
+            if own.at >= salvaged.at && !own.entry.reason.starts_with(SALVAGED) {
                 similar =
                     Some(Outcome::Left(format!("entry {} of the ledger has the same amount", own.number)));
             }
         }
-        if is_last {
+        if page.next_cursor.is_none() || earlier_pages > EARLIER_PAGES {
             return Ok(similar);
         }
         cursor = page.next_cursor;
