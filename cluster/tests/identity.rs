@@ -498,3 +498,33 @@ async fn swapped_peer_addresses_are_refused() {
     world.node(0).set_peer_addresses(&with(1, 2)).await.unwrap();
     world.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_lost_node_that_returns_after_the_ca_was_replaced_is_alerted_until_it_is_salvaged() {
+    let mut world = World::three().await;
+    world.until_apply_version_is_newest().await;
+    world.settle().await;
+    for at in 0..3 {
+        world.kill(at).await;
+    }
+    let (lost, missing) = (["n2", "n3"].map(str::to_owned), tandem_cluster::MissingHistory::Refuse);
+    tandem_cluster::force_quorum(&world.data(0), &lost, missing).await.unwrap();
+    world.restart(0).await;
+    world.until("n1 is alone", |world| world.node(0).view().nodes.records().len() == 1).await;
+    world.node(0).replace_ca().await.unwrap();
+    world.restart(1).await;
+    let alerted = async |world: &World| {
+        let lost = world.node(0).status().await.recovery.lost_nodes;
+        Vec::from_iter(lost.into_iter().filter(|one| one.needs_salvage).map(|one| one.name))
+    };
+    let deadline = std::time::Instant::now() + Duration::from_secs(60);
+    while alerted(&world).await != ["n2"] {
+        assert!(std::time::Instant::now() < deadline, "no alert is raised");
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+    world.kill(1).await;
+    let salvaged = tandem_cluster::salvage(&(&world.data(1)).into()).await.unwrap();
+    world.node(0).note_salvaged(&salvaged.receipt.unwrap()).unwrap();
+    assert_eq!(alerted(&world).await, [""; 0]);
+    world.stop().await;
+}

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_state::NodeId;
+use tandem_state::alerts::{Alert, AlertKind};
 use tokio::time::Instant;
 
 pub use self::list::LostNodeStatus;
@@ -18,6 +19,7 @@ pub(crate) use self::list::{LostNode, LostNodes, Progress};
 use crate::cluster::Cluster;
 use crate::membership::identity::Fork;
 use crate::node::Node;
+use crate::recovery::original::claims_membership;
 use crate::rpc::handshake::{HandshakeError, Refused};
 
 /// The interval between probes.
@@ -93,6 +95,7 @@ impl Cluster {
 pub(crate) async fn probe_lost_nodes(node: Arc<Node>) {
     let mut notified = BTreeSet::new();
     loop {
+        let mut untold = Vec::new();
         for lost in node.notes.get().lost.iter().filter(|lost| node.should_probe(lost)) {
             let probed = node.peers.probe(lost.node, &lost.address).await;
             if let Err(HandshakeError::Refused(Refused::Generation {
@@ -101,6 +104,14 @@ pub(crate) async fn probe_lost_nodes(node: Arc<Node>) {
                 && *called <= lost.generation
             {
                 node.note_progress(lost.node, *progress);
+            }
+            if let Err(error @ HandshakeError::Io(_)) = &probed
+                && error.to_string().contains("certificate")
+                && !error.is_other_node()
+                && claims_membership(&lost.address, node.identity.cluster).await
+            {
+                let _ = node.notes.change(|notes| notes.lost.note_running(lost.node));
+                untold.push(cannot_be_told(lost));
             }
             match probed {
                 Err(
@@ -134,6 +145,16 @@ pub(crate) async fn probe_lost_nodes(node: Arc<Node>) {
                 }
             }
         }
+        node.shared.alerts.set("lost nodes", untold);
         tokio::time::sleep(PROBE_INTERVAL).await;
     }
+}
+
+/// After the CA was replaced, neither side believes the other.
+fn cannot_be_told(LostNode { name, address, .. }: &LostNode) -> Alert {
+    let message = format!(
+        "The former node {name} ({address}) is running, and may take calls and payments. It has another CA, so it \
+         cannot be told to exit. Stop it, and run `tandem salvage` on its data directory."
+    );
+    Alert::critical(AlertKind::ClusterForked, name, message)
 }

@@ -66,6 +66,12 @@ pub struct Original {
     pub hold: Hold,
 }
 
+/// Whether the server shows a certificate with the cluster's name, of any CA. Every release does, to anyone.
+pub(crate) async fn claims_membership(address: &str, cluster: ClusterId) -> bool {
+    let connect = async { connect_pinned(net::connect(address).await?, cluster, None).await };
+    matches!(tokio::time::timeout(TIMEOUT, connect).await, Ok(Ok(_)))
+}
+
 impl Original {
     pub(super) fn of_backup(cluster: ClusterId, state: &State, is_drill: bool) -> Original {
         let members =
@@ -74,13 +80,9 @@ impl Original {
         Original { cluster, members: members.collect(), restored_ms: wall_ms(), hold }
     }
 
-    /// The members that show a certificate of their cluster. Every release does, to anyone who connects.
     async fn running(&self) -> Vec<&str> {
-        let responds =
-            async |address: &str| connect_pinned(net::connect(address).await?, self.cluster, None).await;
         let looks = self.members.iter().map(async |(name, address)| {
-            matches!(tokio::time::timeout(TIMEOUT, responds(address)).await, Ok(Ok(_)))
-                .then_some(name.as_str())
+            claims_membership(address, self.cluster).await.then_some(name.as_str())
         });
         join_all(looks).await.into_iter().flatten().collect()
     }

@@ -107,6 +107,15 @@ impl LostNodes {
         self.change(node, |lost| lost.seen = lost.seen.max(progress));
     }
 
+    /// The node runs, and cannot say how far it has got.
+    pub(super) fn note_running(&mut self, node: NodeId) {
+        self.change(node, |lost| {
+            let incarnation = lost.seen.incarnation.max(Incarnation(lost.salvaged.incarnation.0 + 1));
+            lost.seen =
+                lost.seen.max(Progress { incarnation, log: (u64::MAX, u64::MAX), has_journal: false });
+        });
+    }
+
     pub(super) fn note_salvaged(&mut self, node: NodeId, progress: Progress) {
         self.change(node, |lost| lost.salvaged = lost.salvaged.max(progress));
     }
