@@ -138,6 +138,11 @@ async fn a_survivor_without_the_history_takes_what_a_backup_has_and_goes_on_with
     assert!(world.propose(late, end_call(301)).await.outcome.is_ok());
     assert_eq!(count_cdrs(world.node(late)).await as u64, kept);
 
+    let former = world.node(late).status().await.recovery.lost_nodes[0].id;
+    assert!(world.node(late).needs_history_of(former));
+    world.node(late).accept_lost_writes(former).unwrap();
+    assert!(!world.node(late).needs_history_of(former));
+
     // A new node, and a restored copy, get the same records and know of the loss.
     let named = missing[0].to_string();
     let (_directory, joined) = world.start_another_at(late, "n4").await;

@@ -85,6 +85,15 @@ impl Cluster {
         salvaged.map_err(|error| error.to_string())
     }
 
+    /// Whether a lost node's folder in a bucket can have the only copy of records that this cluster has given up.
+    pub fn needs_history_of(&self, node: NodeId) -> bool {
+        let notes = self.node().notes.get();
+        notes.lost.get(node).is_some_and(|lost| {
+            !lost.is_given_up
+                && notes.lost_records.iter().any(|records| records.position <= lost.forced_at.log.1)
+        })
+    }
+
     /// Ends the alert about a lost node whose disk cannot be salvaged.
     pub fn accept_lost_writes(&self, node: NodeId) -> Result<(), String> {
         self.node().notes.change(|notes| notes.lost.give_up(node)).map_err(|error| error.to_string())

@@ -54,6 +54,8 @@ pub(crate) struct LostNode {
     /// What it had reported when an operator accepted the loss.
     #[n(9)]
     pub(crate) given_up: Progress,
+    #[n(10)]
+    pub(crate) is_given_up: bool,
 }
 
 /// A member that was declared lost.
@@ -96,7 +98,10 @@ impl LostNodes {
         }
         self.note_seen(new.node, new.seen);
         self.note_salvaged(new.node, new.salvaged);
-        self.change(new.node, |lost| lost.given_up = lost.given_up.max(new.given_up));
+        self.change(new.node, |lost| {
+            lost.given_up = lost.given_up.max(new.given_up);
+            lost.is_given_up |= new.is_given_up;
+        });
     }
 
     pub(crate) fn merge(&mut self, other: &LostNodes) {
@@ -121,7 +126,7 @@ impl LostNodes {
     }
 
     pub(super) fn give_up(&mut self, node: NodeId) {
-        self.change(node, |lost| lost.given_up = lost.seen);
+        self.change(node, |lost| (lost.given_up, lost.is_given_up) = (lost.seen, true));
     }
 
     /// The nodes of one generation share their log, so the salvage of one can cover another. A journal is a node's own.

@@ -49,8 +49,10 @@ impl Job for History {
         if view.history_store().is_none() && view.object_stores.history_folders().is_empty() {
             return Vec::new();
         }
-        let left =
-            view.object_stores.folders_of_removed_nodes(&view.nodes).filter(|_| self.cluster().is_leader());
+        let left = view
+            .object_stores
+            .folders_of_removed_nodes(&view.nodes)
+            .filter(|(_, node)| self.cluster().is_leader() && !self.cluster().needs_history_of(*node));
         let is_due = *self.last.lock().unwrap_or_else(PoisonError::into_inner) != Some(self.seen(&view));
         left.map(|(store, node)| Task::Delete(store.clone(), *node))
             .chain(is_due.then_some(Task::Arrange))
