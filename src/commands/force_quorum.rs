@@ -21,6 +21,7 @@ pub(super) async fn force_quorum(
     accepts_missing: bool,
 ) -> anyhow::Result<()> {
     let config = Config::load(config)?;
+    let unchanged = if history.is_some() { "no quorum was forced" } else { "nothing was changed" };
     match history {
         Some((file, bucket)) => fill_history(&config, &file, bucket).await?,
         None => switch_to_owner(&config.data)?,
@@ -32,7 +33,7 @@ pub(super) async fn force_quorum(
     std::io::stdin().lock().read_line(&mut answer)?;
     if answer.trim() != survivor.cluster_id.to_string() {
         return Err(refused(
-            "this is not the cluster's id: nothing was changed",
+            format!("this is not the cluster's id: {unchanged}"),
             "run the command again and type the ID shown above",
         ));
     }
@@ -112,6 +113,9 @@ fn with_hint(error: ForceQuorumError) -> anyhow::Error {
         ForceQuorumError::MissingHistory(_) => {
             "take them from a backup with --history-from, and give up the rest with --accept-missing-history: see \
              `tandem runbook quorum-lost`"
+        }
+        ForceQuorumError::Witness(_) => {
+            "use a full node; if none is left, restore a backup of this one, from `tandem backup FILE --config CONFIG`"
         }
         ForceQuorumError::NotAVoter(_) => "use the directory of a voter",
         ForceQuorumError::NoSuchVoter { .. } | ForceQuorumError::NotNamed(_) => {

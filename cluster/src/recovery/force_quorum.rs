@@ -90,6 +90,9 @@ pub enum ForceQuorumError {
     /// The node is not a voter, so it may lack acknowledged entries.
     #[error("{0} is not a voter: a quorum can be forced only on a voter")]
     NotAVoter(String),
+    /// Its cluster could never get another node.
+    #[error("{0} is a witness, which can neither take calls nor invite a node")]
+    Witness(String),
     /// The other nodes have the only copies of these records.
     #[error("this node lacks {0} records of the history, which it was still fetching")]
     MissingHistory(u64),
@@ -213,6 +216,9 @@ impl OfflineNode {
         let me = self.identity.node;
         if !self.membership.voter_ids().any(|id| id == me.0) {
             return Err(ForceQuorumError::NotAVoter(self.name_of(me)));
+        }
+        if self.identity.role == tandem_state::Role::Witness {
+            return Err(ForceQuorumError::Witness(self.name_of(me)));
         }
         let count: u64 = missing_history(data)?.into_iter().map(LostRecords::count).sum();
         if count > 0 && missing == MissingHistory::Refuse {
