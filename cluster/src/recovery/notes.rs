@@ -17,7 +17,8 @@ use crate::storage::archive::LostRecords;
 use crate::storage::checked_file;
 use crate::storage::segment::SegmentError;
 
-const FILE: &str = "recovery";
+/// Without its notes, a drill would go into service, so they are in two files.
+const FILES: [&str; 2] = ["recovery", "recovery.copy"];
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub(crate) struct Notes {
@@ -33,12 +34,18 @@ pub(crate) struct Notes {
 
 impl Notes {
     pub(crate) fn load(data: &Path) -> Result<Notes, SegmentError> {
-        Ok(checked_file::read(&data.join(FILE))?.unwrap_or_default())
+        match FILES.map(|file| checked_file::read::<Notes>(&data.join(file))) {
+            // The first is written first.
+            [Ok(Some(notes)), _] | [_, Ok(Some(notes))] => Ok(notes),
+            [Err(error), _] | [_, Err(error)] => Err(error),
+            [Ok(None), Ok(None)] => Ok(Notes::default()),
+        }
     }
 
     /// A cluster that was never recovered has no file.
     pub(crate) fn store(&self, data: &Path) -> Result<(), SegmentError> {
-        if *self == Notes::default() { Ok(()) } else { checked_file::write(&data.join(FILE), self) }
+        let mut files = FILES.into_iter().filter(|_| *self != Notes::default());
+        files.try_for_each(|file| checked_file::write(&data.join(file), self))
     }
 
     pub(crate) fn merge(&mut self, other: &Notes) {
@@ -70,8 +77,10 @@ pub(crate) struct NotesFile {
 
 impl NotesFile {
     pub(crate) fn open(data: &Path) -> Result<NotesFile, SegmentError> {
-        let current = ArcSwap::from_pointee(Notes::load(data)?);
-        Ok(NotesFile { data: data.to_owned(), current, is_unwritten: Mutex::new(false) })
+        let notes = Notes::load(data)?;
+        // The first change, at the start, repairs both files.
+        let is_unwritten = Mutex::new(notes != Notes::default());
+        Ok(NotesFile { data: data.to_owned(), current: ArcSwap::from_pointee(notes), is_unwritten })
     }
 
     pub(crate) fn get(&self) -> Arc<Notes> {

@@ -28,6 +28,7 @@ fn copy_of(demo: &Demo, flags: &[&str]) -> Demo {
         let (code, _, error) = demo.cli_with_env(&settings, &arguments);
         assert_eq!(code, 0, "{error}");
     }
+    std::fs::remove_file(dir.join("n1/data/recovery")).expect("the loss of one file ends no drill");
     Demo::start_single(net, dir, demo.token(), &EnvVars::new())
 }
 
