@@ -173,11 +173,19 @@ impl Secrets {
         let path = data.join(FILE);
         restrict_to_owner(&path)?;
         let held = NodeSecrets::load(data)?;
-        let certificate = CertificateDer::from(held.certificate.certificate.clone());
-        if !PeerCertificate::new(certificate).identifies(cluster, node) {
+        let certificate = PeerCertificate::new(CertificateDer::from(held.certificate.certificate.clone()));
+        if !certificate.identifies(cluster, node) {
             return Err(SecretsError::NotOwn { path, cluster, node });
         }
         let tls = ArcSwap::from_pointee(held.tls()?);
+        // A cluster of one node still runs.
+        if !tls.load().accepts(&certificate, held.certificate.until_s.saturating_sub(1)) {
+            let path = path.display();
+            tracing::error!(
+                alert = "node_disk",
+                "{path} is damaged: its certificate is not from its CA; replace this node"
+            );
+        }
         let retirements = watch::Sender::new(());
         Ok(Secrets { data: data.to_owned(), cluster, node, current: Mutex::new(held), tls, retirements })
     }
