@@ -45,7 +45,9 @@ impl Ledger<'_> {
     /// An entry that a wrong clock has put in the future goes with the next one that is not.
     fn is_booked_before(&self, cut: Cut, number: u64, last: &LedgerEntry) -> Result<bool, String> {
         for number in number..last.number {
-            if let Some(entry) = self.entry_before(number + 1)?.filter(|entry| entry.at <= self.now) {
+            // A recovery may have lost the ledger's beginning.
+            let Some(entry) = self.entry_before(number + 1)? else { return Ok(true) };
+            if entry.at <= self.now {
                 return Ok(cut.has_booking(&entry, self.now));
             }
         }
