@@ -109,7 +109,8 @@ pub enum BackupError {
     Archive(String),
     /// This node has no intact copy of a file, and got none from a peer.
     #[error(
-        "file {0} is damaged or missing, and no reachable node has an intact copy: see `tandem runbook disk-rot`"
+        "file {0} is damaged or missing, and no reachable node has an intact copy: go on without it with \
+         --skip-damaged, or see `tandem runbook disk-rot`"
     )]
     File(FileHash),
 }
