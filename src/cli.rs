@@ -309,7 +309,7 @@ pub(crate) enum Command {
         /// Go on without the records and files of a piece that is damaged or missing, and list them
         #[arg(long)]
         skip_damaged: bool,
-        /// Make a copy for a test, which does nothing outside: no trunk, mail, webhook, feed, payment or write to a bucket
+        /// Make a copy for a test. It uses no trunk, mail, webhook, feed or payment, and writes to no bucket
         #[arg(long)]
         drill: bool,
         /// The node's configuration file; its data directory must be empty

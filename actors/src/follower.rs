@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tandem_cluster::FeedItem;
+use tandem_cluster::Reach;
 use tandem_state::config::{InstantMessage, Rows};
 use tandem_state::{CallId, EventKind, UnbindReason};
 use tandem_switching::call;
@@ -103,7 +104,7 @@ impl Actor for Follower {
             tokio::select! {
                 item = state.feed.next() => break item,
                 batch = state.inherited.next_batch() => start_bindings(&state.handles, batch),
-                () = state.handles.client.node.cluster.until_reach(tandem_cluster::Reach::Everything), if state.is_held => {
+                () = state.handles.client.node.cluster.until_reach(Reach::Everything), if state.is_held => {
                     state.is_held = false;
                     state.handles.sync_service_addresses().await;
                 }

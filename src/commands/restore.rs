@@ -97,17 +97,25 @@ fn summary(head: &BackupHead, config: &Config) -> String {
 
 fn with_hint(error: &RestoreError, source: &BackupSource) -> anyhow::Error {
     let hint = match error {
-        RestoreError::Directory(_) => return refused(error.to_string(), "restore creates a new node: give it an empty data directory"),
+        RestoreError::Directory(_) => {
+            let hint = "restore creates a new node: give it an empty data directory";
+            return refused(error.to_string(), hint);
+        }
         RestoreError::Io(_) | RestoreError::Decryption(_) => "check the passphrase and the file".to_owned(),
         RestoreError::Newer(_) => "restore it with the release that wrote it, or a later one".to_owned(),
         RestoreError::Piece(_) => {
-            "restore from s3://, or copy the bucket's folder backup-pieces beside the file, for the node's user to read".to_owned()
+            "restore from s3://, or copy the bucket's folder backup-pieces beside the file, for the node's \
+             user to read"
+                .to_owned()
         }
         RestoreError::DamagedPiece(piece, _) => {
             let is_without = |backup| PieceName::listed_in(backup).is_ok_and(|list| !list.contains(piece));
             let older = source.older().find_map(|(name, backup)| is_without(backup).then_some(name));
             let older = older.map(|name| format!("; the older backup {name} does not need this piece"));
-            format!("--skip-damaged restores all the rest, and lists what is missing{}", older.unwrap_or_default())
+            format!(
+                "--skip-damaged restores all the rest, and lists what is missing{}",
+                older.unwrap_or_default()
+            )
         }
         RestoreError::Damaged(_) => "use another backup file".to_owned(),
     };

@@ -32,7 +32,7 @@ pub struct Status {
     pub recovery: RecoveryStatus,
 }
 
-/// What is left of forced quorums and restores.
+/// The consequences of forced quorums and restores.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct RecoveryStatus {
     pub lost_nodes: Vec<crate::LostNodeStatus>,

@@ -141,7 +141,7 @@ pub enum RestoreError {
     Newer(String),
 }
 
-/// What a backup does about a file that it cannot read.
+/// A backup's treatment of a file that it cannot read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MissingFiles {
     Fail,

@@ -2,8 +2,8 @@
 //! single-node cluster. See `deploy/runbooks/quorum-lost.md`.
 //!
 //! Entries that the lost nodes acknowledged but the survivor never received are lost. The generation is incremented, so
-//! that a lost node that returns sees a higher one and stays out. A random fork id keeps two separately forced survivors
-//! from ever merging ([`crate::membership::lost`]).
+//! that a lost node that returns sees a higher one and stays out. A random fork id keeps two separately forced
+//! survivors from ever merging ([`crate::membership::lost`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -62,7 +62,7 @@ pub struct OtherVoter {
     pub address: String,
 }
 
-/// What [`force_quorum`] does if the survivor was still fetching the history.
+/// The choice of [`force_quorum`] if the survivor was still fetching the history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MissingHistory {
     Refuse,

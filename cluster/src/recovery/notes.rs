@@ -1,4 +1,4 @@
-//! What a cluster knows about its recoveries (decision 0186).
+//! A cluster's notes on its recoveries (decision 0186).
 //!
 //! The notes are not in the Raft log, because they must work without a quorum and under any state machine version. Each
 //! node keeps them in a file, gets them when it joins, and merges those in its peers' ping responses. No merge takes

@@ -1,6 +1,6 @@
 //! A restored cluster and its original (decision 0188).
 //!
-//! A copy has the original's trunks, gateways and feeds. It uses them only once it has looked for the original in vain,
+//! A copy has the original's trunks, gateways and feeds. It uses them only once it has not found the original,
 //! or once an operator has said that it takes the original's place.
 
 use std::sync::Arc;
@@ -42,7 +42,7 @@ pub enum Hold {
     Released,
 }
 
-/// What a cluster may do outside itself.
+/// The traffic that a cluster may send to other systems.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reach {
     Nothing,

@@ -42,16 +42,16 @@ pub(crate) struct LostNode {
     /// The node on which the quorum was forced.
     #[n(5)]
     pub(crate) survivor: NodeId,
-    /// What the survivor had then.
+    /// The survivor's progress at that time.
     #[n(6)]
     pub(crate) forced_at: Progress,
     /// The most that the lost node has reported since.
     #[n(7)]
     pub(crate) seen: Progress,
-    /// What its directory had when it was salvaged.
+    /// Its directory's progress at the salvage.
     #[n(8)]
     pub(crate) salvaged: Progress,
-    /// What it had reported when an operator accepted the loss.
+    /// Its reported progress when an operator accepted the loss.
     #[n(9)]
     pub(crate) given_up: Progress,
     #[n(10)]

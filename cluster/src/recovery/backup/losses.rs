@@ -1,4 +1,4 @@
-//! What a backup or its restore lacks, and whether another backup has it.
+//! The records and files that a backup or its restore lacks, and whether another backup has them.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -57,7 +57,7 @@ impl Loss {
     }
 }
 
-/// What a restored directory lacks.
+/// The losses of a restored directory.
 pub(super) fn find(state: &State, records: &[LostRecords], files: &Files, skipped: &[Piece]) -> Vec<Loss> {
     let plain = state.local_files().filter(|hash| !files.has(*hash)).map(FileRef::from);
     let on_nodes = state.bundles.all().iter().filter(|(_, bundle)| bundle.store.is_none());
@@ -114,7 +114,7 @@ pub(super) fn describe(
     records.chain(plain).chain(bundled).collect()
 }
 
-/// What a backup has, by its own object. Its pieces are not read.
+/// A backup's contents, by its own object. Its pieces are not read.
 pub struct Inventory {
     pub head: BackupHead,
     pieces: BTreeSet<PieceName>,

@@ -49,7 +49,7 @@ pub struct Restored {
     pub is_migrated: bool,
     /// The object stores, which are now read-only.
     pub object_stores: Vec<String>,
-    /// What the state refers to, and the restored cluster lacks.
+    /// The records and files that the state refers to, and the restored cluster lacks.
     pub losses: Vec<Loss>,
     pub original: Original,
 }

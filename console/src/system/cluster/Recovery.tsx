@@ -1,4 +1,4 @@
-// What is left of forced quorums and restores: a copy that holds back, lost nodes, and lost records.
+// The consequences of forced quorums and restores: a copy that holds back, lost nodes, and lost records.
 
 import { Alert, List, Stack } from "@mantine/core";
 import { TriangleAlert } from "lucide-react";

@@ -1,4 +1,5 @@
-//! Writes the operators' alerts into the Raft log as they begin and end. Those of a time without a quorum wait at the node.
+//! Writes the operators' alerts into the Raft log as they begin and end. Those of a time without a quorum wait at the
+//! node.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard};
@@ -53,8 +54,8 @@ impl History {
         open.into_iter().filter(|(_, alert)| changes.cleared.contains(alert)).map(|(id, _)| id).collect()
     }
 
-    /// Release 1.0 does not store what it has sent, and a restore loses that. The history still has those alerts, so that
-    /// the recipients learn of their end.
+    /// Release 1.0 does not store what it has sent, and a restore loses that. The history still has those alerts, so
+    /// that the recipients learn of their end.
     fn recall_sent(&self, ended: &[u64]) {
         let cluster = self.alerting.egress.cluster();
         let (view, now) = (cluster.view(), cluster.now());

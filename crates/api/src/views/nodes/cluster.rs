@@ -58,7 +58,7 @@ pub struct StatusView {
     /// Alerts. The first 20 alerts on which an operator has to act. `/v1/alerts` lists all.
     #[serde(default)]
     pub alerts: Vec<StatusAlertView>,
-    /// Recovery. What is left of forced quorums and restores. `null` from a node of release 1.0.
+    /// Recovery. The consequences of forced quorums and restores. `null` from a node of release 1.0.
     #[serde(default)]
     pub recovery: Option<super::recovery::RecoveryView>,
 }

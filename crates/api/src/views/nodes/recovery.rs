@@ -1,11 +1,11 @@
-//! What is left of forced quorums and restores.
+//! The consequences of forced quorums and restores.
 
 use serde::{Deserialize, Serialize};
 use tandem_cluster::archive::LostRecords;
 use tandem_cluster::{Hold, LostNodeStatus, Original, RecoveryStatus};
 use utoipa::ToSchema;
 
-/// What is left of forced quorums and restores.
+/// The consequences of forced quorums and restores.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RecoveryView {
     /// Lost nodes. The members that `force-quorum` has left behind.

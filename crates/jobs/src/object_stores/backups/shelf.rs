@@ -124,8 +124,8 @@ impl Shelf {
             .unwrap_or_default())
     }
 
-    /// A piece from the time `running` may be of a backup that another leader is making. Nothing is deleted while a list
-    /// is unreadable.
+    /// A piece from the time `running` may be of a backup that another leader is making. Nothing is deleted while a
+    /// list is unreadable.
     pub(super) async fn delete_spare_pieces(
         &self,
         running: RangeInclusive<ClusterTime>,
