@@ -512,7 +512,7 @@ async fn a_lost_node_that_returns_after_the_ca_was_replaced_is_alerted_until_it_
     world.restart(0).await;
     world.until("n1 is alone", |world| world.node(0).view().nodes.records().len() == 1).await;
     world.node(0).replace_ca().await.unwrap();
-    world.restart(1).await;
+    world.start(1).await;
     let alerted = async |world: &World| {
         let lost = world.node(0).status().await.recovery.lost_nodes;
         Vec::from_iter(lost.into_iter().filter(|one| one.needs_salvage).map(|one| one.name))
