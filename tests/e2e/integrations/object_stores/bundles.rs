@@ -259,6 +259,8 @@ fn a_restored_cluster_keeps_the_audio_that_entered_one_of_its_bundles_after_the_
     await_objects(2, 0);
 
     let restored = restore(&demo, &s3);
+    // The original still runs, so the copy would leave the bucket alone.
+    call(&restored, 1, "POST", "/v1/cluster/drill/end", &Value::Null);
     call(&restored, 1, "PUT", STORE, &s3.store(json!({})));
     super::trash::purge(&restored, &first.path);
     await_objects(0, 1);
