@@ -11,4 +11,4 @@ steps:
   - {at_s: 4, fault: freeze, node: owner, for_s: 4}
   - {at_s: 16, fault: freeze, node: owner, for_s: 4}
 invariants: [all]
-bounds: {audio_gap_ms: 1700, billed_short_s: 4}
+bounds: {audio_gap_ms: 1700}

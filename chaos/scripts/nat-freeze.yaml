@@ -11,4 +11,4 @@ workload:
 steps:
   - {at_s: 4, fault: freeze, node: n1, for_s: 5}
 invariants: [all]
-bounds: {audio_gap_ms: 3500, billed_short_s: 4}
+bounds: {audio_gap_ms: 3500}

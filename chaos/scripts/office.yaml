@@ -13,4 +13,4 @@ steps:
   - {at_s: 4, fault: kill-worker, node: n1, for_s: 4}
   - {at_s: 16, fault: partition, node: n2, for_s: 6}
 invariants: [all]
-bounds: {audio_gap_ms: 4000, billed_short_s: 4}
+bounds: {audio_gap_ms: 4000}

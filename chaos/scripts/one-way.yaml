@@ -10,4 +10,4 @@ steps:
   - {at_s: 4, fault: one-way, node: n1, direction: out, for_s: 5}
   - {at_s: 18, fault: one-way, node: n3, direction: in, for_s: 5}
 invariants: [all]
-bounds: {audio_gap_ms: 3000, billed_short_s: 4}
+bounds: {audio_gap_ms: 3000}

@@ -9,4 +9,4 @@ workload:
 steps:
   - {at_s: 4, fault: partition, site: west, for_s: 6}
 invariants: [all]
-bounds: {audio_gap_ms: 3000, billed_short_s: 4}
+bounds: {audio_gap_ms: 3000}

@@ -12,4 +12,4 @@ workload:
 steps:
   - {at_s: 4, fault: pause, node: n1, for_s: 4}
 invariants: [all]
-bounds: {audio_gap_ms: 3000, billed_short_s: 4}
+bounds: {audio_gap_ms: 3000}

@@ -10,4 +10,4 @@ workload:
 steps:
   - {at_s: 4, fault: random, faults: 6, for_s: 84}
 invariants: [all]
-bounds: {audio_gap_ms: 3500, billed_short_s: 4}
+bounds: {audio_gap_ms: 3500}

@@ -13,4 +13,4 @@ workload:
 steps:
   - {at_s: 4, fault: partition, site: east, for_s: 8}
 invariants: [all]
-bounds: {audio_gap_ms: 3000, billed_short_s: 4}
+bounds: {audio_gap_ms: 3000}

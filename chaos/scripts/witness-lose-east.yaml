@@ -14,4 +14,4 @@ workload:
 steps:
   - {at_s: 4, fault: freeze, node: n1, for_s: 8}
 invariants: [all]
-bounds: {audio_gap_ms: 3000, billed_short_s: 4}
+bounds: {audio_gap_ms: 3000}

@@ -47,6 +47,8 @@ pub(crate) struct Script {
     bounds: Option<Spanned<Bounds>>,
 }
 
+/// The next owner of a silently lost node's call cannot know when a phone hung up, and bills to the last evidence.
+const UNBILLED_AFTER_LOSS_S: u64 = 4;
 /// The largest bound for a gap. Anything longer is an outage.
 const GAP_MAX_MS: u64 = 600_000;
 /// The largest bound for recovery time and billing error.
@@ -248,7 +250,11 @@ impl Script {
 
     /// The script's thresholds, or the defaults.
     pub(crate) fn bounds(&self) -> Bounds {
-        self.bounds.as_ref().map_or_else(Bounds::default, |bounds| bounds.value)
+        let bounds = self.bounds.as_ref().map_or_else(Bounds::default, |bounds| bounds.value);
+        match self.steps.iter().any(|step| step.value.fault.can_end_a_lease()) {
+            true => Bounds { billed_short_s: bounds.billed_short_s.max(UNBILLED_AFTER_LOSS_S), ..bounds },
+            false => bounds,
+        }
     }
 
     /// The steps in time order, with random steps expanded.

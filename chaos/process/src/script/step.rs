@@ -91,6 +91,25 @@ pub(crate) enum Fault {
     RandomPartial,
 }
 
+impl Fault {
+    /// Whether the node's lease can run out, with no notice of its death.
+    pub(super) fn can_end_a_lease(self) -> bool {
+        matches!(
+            self,
+            Fault::KillGuard
+                | Fault::Pause
+                | Fault::Freeze
+                | Fault::Cable
+                | Fault::Partition
+                | Fault::OneWay
+                | Fault::DiskFull
+                | Fault::WipedDirectory
+                | Fault::RestoredDirectory
+                | Fault::DamagedFile
+        )
+    }
+}
+
 /// One fault with its start, duration and parameters.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -115,6 +115,15 @@ fn times_and_rates_that_are_not_above_zero_are_refused() {
 }
 
 #[test]
+fn only_a_fault_that_ends_a_lease_allows_a_shorter_bill() {
+    let allowed = |fault| Script::parse("x", &SCRIPT.replace("kill-worker", fault), 1).unwrap().bounds();
+    assert_eq!(
+        ["kill-worker", "drain", "disk-full", "pause"].map(|one| allowed(one).billed_short_s),
+        [1, 1, 4, 4]
+    );
+}
+
+#[test]
 fn random_faults_are_the_same_for_the_same_seed_and_do_not_overlap() {
     let text = SCRIPT.replace("kill-worker, node: owner, for_s: 5", "random, faults: 4, for_s: 12");
     let steps = |seed| Script::parse("x", &text, seed).unwrap().steps();
