@@ -137,7 +137,7 @@ impl State {
             PrivacyAction::Report(id, digests) => self.privacy.report_erasure(step, *id, digests),
             PrivacyAction::Complete(id) => self.privacy.complete_erasure(step, *id),
             PrivacyAction::Expire(expiry) => self.expire_records(step, expiry),
-            PrivacyAction::ExpireImports => self.expire_imports(step),
+            PrivacyAction::ExpireImports => imported::expire(self, step),
         }
     }
 }

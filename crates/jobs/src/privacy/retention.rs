@@ -81,7 +81,8 @@ impl Privacy {
     /// Starts an erasure of the imported records that are too old, if the index has such a CDR.
     async fn expire_imports(&self) -> Result<(), RemoteError> {
         let (archive, view) = (self.cluster.archive(), self.cluster.view());
-        let due = view.due_imports().filter(|_| view.privacy.open_erasures().next().is_none());
+        let due = tandem_state::privacy::DueImports::of(&view)
+            .filter(|_| view.privacy.open_erasures().next().is_none());
         let has_any = move || {
             for (tenant, times) in due.into_iter().flat_map(|due| due.tenants) {
                 let (tenant, since, until) = (Some(tenant), Some(times.start), Some(times.end));

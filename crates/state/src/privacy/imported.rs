@@ -31,33 +31,33 @@ pub struct DueImports {
     until: ClusterTime,
 }
 
-impl State {
+impl DueImports {
     /// `None` if no import waits for the floor, or if it is too early for another erasure.
-    pub fn due_imports(&self) -> Option<DueImports> {
+    pub fn of(state: &State) -> Option<DueImports> {
         let keep_ms =
-            self.retention_ms(RetainedData::Cdrs).filter(|_| !super::legacy::keeps_imports(self))?;
-        let last = self.privacy.erasures.values().rev().find_map(|one| Some((one.at, one.imported_until?)));
-        if last.is_some_and(|(at, _)| self.time.since_ms(at) < (keep_ms / STEPS).min(STEP_MAX_MS)) {
+            state.retention_ms(RetainedData::Cdrs).filter(|_| !super::legacy::keeps_imports(state))?;
+        let last = state.privacy.erasures.values().rev().find_map(|one| Some((one.at, one.imported_until?)));
+        if last.is_some_and(|(at, _)| state.time.since_ms(at) < (keep_ms / STEPS).min(STEP_MAX_MS)) {
             return None;
         }
-        let floor = self.privacy.edits(Stream::Cdrs).floor.until;
-        let waiting = Vec::from_iter(self.imports.arrivals().filter(|(_, arrived)| *arrived >= floor));
+        let floor = state.privacy.edits(Stream::Cdrs).floor.until;
+        let waiting = Vec::from_iter(state.imports.arrivals().filter(|(_, arrived)| *arrived >= floor));
         let uninvoiced =
-            waiting.iter().filter_map(|(tenant, _)| super::expiry::uninvoiced_since(self, *tenant));
-        let until = uninvoiced.fold(ClusterTime(self.time.0.saturating_sub(keep_ms)), ClusterTime::min);
+            waiting.iter().filter_map(|(tenant, _)| super::expiry::uninvoiced_since(state, *tenant));
+        let until = uninvoiced.fold(ClusterTime(state.time.0.saturating_sub(keep_ms)), ClusterTime::min);
         let since = |arrived| last.filter(|(at, _)| arrived < *at).map_or(ClusterTime(0), |(_, until)| until);
         let tenants = waiting.into_iter().map(|(tenant, arrived)| (tenant, since(arrived)..until));
         let tenants = Vec::from_iter(tenants.filter(|(_, times)| !times.is_empty()));
         (!tenants.is_empty()).then_some(DueImports { tenants, until })
     }
+}
 
-    pub(super) fn expire_imports(&mut self, step: &mut ApplyStep<'_>) -> Outcome {
-        let due = self.due_imports().filter(|_| self.privacy.open_erasures().next().is_none());
-        let due = due.ok_or(Refusal::Conflict(reason!(WrongState, "no imported records are due")))?;
-        step.effects.push(Publication::Audit(format!("blank imported calls before {}", due.until.rfc3339())));
-        let nobody = Erasure::of(step, Person::default());
-        Ok(self.privacy.add_erasure(Erasure { imported_until: Some(due.until), ..nobody }))
-    }
+pub(super) fn expire(state: &mut State, step: &mut ApplyStep<'_>) -> Outcome {
+    let due = DueImports::of(state).filter(|_| state.privacy.open_erasures().next().is_none());
+    let due = due.ok_or(Refusal::Conflict(reason!(WrongState, "no imported records are due")))?;
+    step.effects.push(Publication::Audit(format!("blank imported calls before {}", due.until.rfc3339())));
+    let nobody = Erasure::of(step, Person::default());
+    Ok(state.privacy.add_erasure(Erasure { imported_until: Some(due.until), ..nobody }))
 }
 
 /// Blanks all parties of an imported CDR, or of a queue's record, from before `until`. Returns whether there were any.

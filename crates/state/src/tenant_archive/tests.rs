@@ -8,6 +8,7 @@ use super::*;
 use crate::archive::{ArchivePayload, ArchiveRecord};
 use crate::config::*;
 use crate::fixture::*;
+use crate::privacy::DueImports;
 use crate::{Cause, EntryKind, NewEntry, Outcome, Reply};
 
 /// The stored tables that do not travel.
@@ -326,10 +327,10 @@ fn an_imported_cdr_loses_its_parties_at_its_own_retention_time() {
     target.change(vec![ConfigChange::put("", rule)]);
     let acme = target.acme();
     target.state.billing.edit().accounts.get_mut(&acme).unwrap().month_start = ClusterTime(80 * DAY_MS);
-    assert_eq!(target.state.due_imports(), None);
+    assert_eq!(DueImports::of(&target.state), None);
     wait_until(&mut target, 101);
-    assert_eq!(target.state.clone().at_version(6).due_imports(), None);
-    assert_eq!(target.state.due_imports().unwrap().tenants, [(acme, ClusterTime(0)..ClusterTime(DAY_MS))]);
+    assert_eq!(DueImports::of(&target.state.clone().at_version(6)), None);
+    assert_eq!(DueImports::of(&target.state).unwrap().tenants, [(acme, ClusterTime(0)..ClusterTime(DAY_MS))]);
     target.commit(PrivacyAction::ExpireImports.into()).unwrap();
 
     let erasure = &target.state.privacy.erasures()[&1];
@@ -341,10 +342,10 @@ fn an_imported_cdr_loses_its_parties_at_its_own_retention_time() {
     assert_eq!([&cdr.from, &cdr.to], [&party(""); 2]);
 
     wait_until(&mut target, 105);
-    assert_eq!(target.state.due_imports(), None, "the next step is a twentieth of the time later");
+    assert_eq!(DueImports::of(&target.state), None, "the next step is a twentieth of the time later");
     wait_until(&mut target, 106);
     assert_eq!(
-        target.state.due_imports().unwrap().tenants,
+        DueImports::of(&target.state).unwrap().tenants,
         [(acme, ClusterTime(DAY_MS)..ClusterTime(6 * DAY_MS))]
     );
 }
