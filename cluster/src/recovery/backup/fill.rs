@@ -46,14 +46,7 @@ fn copy(
     own: &State,
     mut filler: Filler<'_>,
 ) -> Result<(), RestoreError> {
-    let mut snapshot = Vec::new();
-    let mut part = loop {
-        match parts.next()? {
-            BackupPart::Keys(_) => {}
-            BackupPart::State(chunk) => snapshot.extend(chunk),
-            other => break other,
-        }
-    };
+    let (snapshot, mut part) = parts.state()?;
     let privacy = decode_state(&snapshot)?.privacy;
     if privacy.last_erasure() != own.privacy.last_erasure() || privacy.open_erasures().next().is_some() {
         return Err(unfit("is from before an erasure, and would bring that person's data back"));

@@ -80,6 +80,18 @@ impl<'a, R: Read> PartReader<'a, R> {
         }
     }
 
+    /// The encoded state, which follows the header, and the part after it.
+    pub(super) fn state(&mut self) -> Result<(Vec<u8>, BackupPart), RestoreError> {
+        let mut snapshot = Vec::new();
+        loop {
+            match self.next()? {
+                BackupPart::Keys(_) => {}
+                BackupPart::State(chunk) => snapshot.extend(chunk),
+                other => return Ok((snapshot, other)),
+            }
+        }
+    }
+
     fn skip(&mut self, piece: Piece, position: u64) {
         if let Content::Records(stream, first, head) = piece.content {
             let records = LostRecords { stream, first, end: head.count, position }.placeholders(

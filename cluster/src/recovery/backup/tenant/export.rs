@@ -251,14 +251,7 @@ pub fn export_tenant_of_backup(
         let why = "the backup is of format 0: restore it as a cluster, and export the tenant from there";
         return Err(TenantArchiveError::Damaged(why.to_owned()));
     }
-    let mut snapshot = Vec::new();
-    let mut part = loop {
-        match parts.next()? {
-            BackupPart::Keys(_) => {}
-            BackupPart::State(chunk) => snapshot.extend(chunk),
-            other => break other,
-        }
-    };
+    let (snapshot, mut part) = parts.state()?;
     let state = decode_state(&snapshot)?;
     drop(snapshot);
     let selection =
