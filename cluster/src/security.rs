@@ -2,6 +2,7 @@
 
 pub(crate) mod ca_replacement;
 pub(crate) mod encryption;
+pub(crate) mod former_credentials;
 pub(crate) mod keys;
 pub(crate) mod renewal;
 pub(crate) mod secrets;

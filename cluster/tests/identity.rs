@@ -500,7 +500,17 @@ async fn swapped_peer_addresses_are_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_lost_node_that_returns_after_the_ca_was_replaced_is_alerted_until_it_is_salvaged() {
+async fn a_lost_node_that_returns_after_the_ca_was_replaced_stays_out() {
+    let mut world = forced_with_a_new_ca().await;
+    world.node(0).replace_ca().await.unwrap();
+    world.start(1).await;
+    let why = tokio::time::timeout(Duration::from_secs(60), world.node(1).failed()).await.unwrap();
+    assert!(why.contains("generation 2") && world.node(1).is_out_for_good(), "{why}");
+    world.stop().await;
+}
+
+/// n1 is the survivor.
+async fn forced_with_a_new_ca() -> World {
     let mut world = World::three().await;
     world.until_apply_version_is_newest().await;
     world.settle().await;
@@ -512,6 +522,13 @@ async fn a_lost_node_that_returns_after_the_ca_was_replaced_is_alerted_until_it_
     world.restart(0).await;
     world.until("n1 is alone", |world| world.node(0).view().nodes.records().len() == 1).await;
     world.node(0).replace_ca().await.unwrap();
+    world
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_lost_node_that_cannot_be_told_is_alerted_until_it_is_salvaged() {
+    let mut world = forced_with_a_new_ca().await;
+    std::fs::remove_file(world.data(0).join("former-credentials")).unwrap();
     world.start(1).await;
     let alerted = async |world: &World| {
         let lost = world.node(0).status().await.recovery.lost_nodes;

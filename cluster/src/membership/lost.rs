@@ -21,6 +21,7 @@ use crate::membership::identity::Fork;
 use crate::node::Node;
 use crate::recovery::original::claims_membership;
 use crate::rpc::handshake::{HandshakeError, Refused};
+use crate::security::former_credentials;
 
 /// The interval between probes.
 const PROBE_INTERVAL: Duration = Duration::from_secs(10);
@@ -106,7 +107,7 @@ pub(crate) async fn probe_lost_nodes(node: Arc<Node>) {
     loop {
         let mut untold = Vec::new();
         for lost in node.notes.get().lost.iter().filter(|lost| node.should_probe(lost)) {
-            let probed = node.peers.probe(lost.node, &lost.address).await;
+            let probed = probe(&node, lost).await;
             if let Err(HandshakeError::Refused(Refused::Generation {
                 called, progress: Some(progress), ..
             })) = &probed
@@ -114,11 +115,7 @@ pub(crate) async fn probe_lost_nodes(node: Arc<Node>) {
             {
                 node.note_progress(lost.node, *progress);
             }
-            if let Err(error @ HandshakeError::Io(_)) = &probed
-                && error.to_string().contains("certificate")
-                && !error.is_other_node()
-                && claims_membership(&lost.address, node.identity.cluster).await
-            {
+            if has_other_ca(&probed) && claims_membership(&lost.address, node.identity.cluster).await {
                 let _ = node.notes.change(|notes| notes.lost.note_running(lost.node));
                 untold.push(cannot_be_told(lost));
             }
@@ -159,7 +156,24 @@ pub(crate) async fn probe_lost_nodes(node: Arc<Node>) {
     }
 }
 
-/// After the CA was replaced, neither side believes the other.
+/// A lost node has the CA of its time.
+async fn probe(node: &Node, lost: &LostNode) -> Result<(), HandshakeError> {
+    let probed = node.peers.probe(lost.node, &lost.address).await;
+    for tls in has_other_ca(&probed).then(|| former_credentials::tls(&node.data)).into_iter().flatten() {
+        let again = node.peers.probe_with(&tls, lost.node, &lost.address).await;
+        if matches!(again, Err(HandshakeError::Refused(_) | HandshakeError::Refusing(_))) {
+            return again;
+        }
+    }
+    probed
+}
+
+fn has_other_ca(probed: &Result<(), HandshakeError>) -> bool {
+    matches!(probed, Err(error @ HandshakeError::Io(_))
+        if error.to_string().contains("certificate") && !error.is_other_node())
+}
+
+/// This node has joined under a later CA than the lost node's, or its former certificate has expired.
 fn cannot_be_told(LostNode { name, address, .. }: &LostNode) -> Alert {
     let message = format!(
         "The former node {name} ({address}) is running, and may take calls and payments. It has another CA, so it \

@@ -12,7 +12,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
-use super::handshake::{Client, HandshakeError, Refused};
+use super::handshake::{Client, HandshakeError, ProcessStart, Refused};
 use super::wire::{FRAME_MAX, Frame, Kind, read};
 use super::{Lane, Link, Method};
 use crate::integrity::history::Refusals;
@@ -21,6 +21,7 @@ use crate::membership::superseded::Generation;
 use crate::rpc::net;
 use crate::rpc::peer::PeerError;
 use crate::security::secrets::Secrets;
+use crate::security::tls::TlsContext;
 
 /// This node's peers: their addresses and outgoing lanes.
 pub(crate) struct Peers {
@@ -178,7 +179,17 @@ impl Peers {
     /// Attempts a handshake with the address of a node from an earlier generation. The node there learns this node's
     /// identity. Its refusal does not stop this node.
     pub(crate) async fn probe(&self, node: NodeId, address: &str) -> Result<(), HandshakeError> {
-        let attempt = self.connector.connect(address, Lane::Watch, node);
+        self.probe_with(&self.connector.secrets.tls(), node, address).await
+    }
+
+    /// Like [`Peers::probe`], with other credentials than the current ones.
+    pub(crate) async fn probe_with(
+        &self,
+        tls: &TlsContext,
+        node: NodeId,
+        address: &str,
+    ) -> Result<(), HandshakeError> {
+        let attempt = self.connector.handshake(tls, address, Lane::Watch, node);
         let timed_out = || HandshakeError::from(io::Error::from(io::ErrorKind::TimedOut));
         tokio::time::timeout(CONNECT_TIMEOUT, attempt).await.unwrap_or_else(|_| Err(timed_out())).map(drop)
     }
@@ -370,17 +381,28 @@ impl Connector {
         lane: Lane,
         node: NodeId,
     ) -> Result<Box<dyn Link>, HandshakeError> {
+        let (link, start, earlier) = self.handshake(&self.secrets.tls(), address, lane, node).await?;
+        self.newest_seen.check_peer(node, start, &earlier).map_err(HandshakeError::Refusing)?;
+        Ok(link)
+    }
+
+    /// Also returns the start of the peer's process, and its earlier ones.
+    async fn handshake(
+        &self,
+        tls: &TlsContext,
+        address: &str,
+        lane: Lane,
+        node: NodeId,
+    ) -> Result<(Box<dyn Link>, ProcessStart, Vec<ProcessStart>), HandshakeError> {
         #[cfg(any(test, feature = "faults"))]
         super::faults::until_unblocked(node).await;
         let stream = net::connect(address).await?;
         #[cfg(any(test, feature = "faults"))]
         let stream = super::faults::wrap(stream, super::faults::LinkPeer::of(node));
-        let ends = self.secrets.tls();
-        let mut link = ends.connect(stream, self.identity.cluster, node).await?;
+        let mut link = tls.connect(stream, self.identity.cluster, node).await?;
         let client = Client { progress: Some(self.generation.progress()), ..self.identity.clone() };
         let (start, earlier) = client.open(&mut link, lane, node).await?;
-        self.newest_seen.check_peer(node, start, &earlier).map_err(HandshakeError::Refusing)?;
-        Ok(link)
+        Ok((link, start, earlier))
     }
 }
 

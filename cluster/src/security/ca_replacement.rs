@@ -19,6 +19,7 @@ use crate::membership::identity::to_hex;
 use crate::node::Node;
 use crate::rpc::Method;
 use crate::rpc::handshake::random_number;
+use crate::security::former_credentials;
 use crate::security::secrets::{Secrets, SecretsError};
 use crate::security::tls::{Authority, NodeCertificate};
 use crate::version::read_message;
@@ -221,7 +222,13 @@ impl Participant {
             Step::Switch => {
                 let authority = promise.authority()?;
                 let certificate = certificate_of(node, &authority, coordinator).await?;
-                store(node, move |secrets| secrets.switch(authority, certificate)).await?;
+                let has_lost_nodes = node.notes.get().lost.iter().next().is_some();
+                let data = has_lost_nodes.then(|| node.data.clone());
+                let switch = move |secrets: &Secrets| {
+                    data.map(|data| former_credentials::keep(&data, secrets.current())).transpose()?;
+                    secrets.switch(authority, certificate)
+                };
+                store(node, switch).await?;
             }
             Step::Retire => {
                 node.invitations.revoke_all();
