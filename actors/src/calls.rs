@@ -2,6 +2,7 @@
 
 pub(crate) mod control;
 pub(crate) mod drain;
+pub(crate) mod emergency_cdrs;
 pub(crate) mod hangup;
 pub(crate) mod media_events;
 pub(crate) mod media_faults;

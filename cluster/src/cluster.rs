@@ -241,6 +241,11 @@ impl Cluster {
         &self.node().shared.emergency_outbox
     }
 
+    /// The CDRs of this node's emergency calls that began without a quorum.
+    pub fn emergency_cdrs(&self) -> &crate::EmergencyCdrs {
+        &self.node().shared.emergency_cdrs
+    }
+
     /// The number of forced quorums, plus one.
     pub fn generation(&self) -> u64 {
         self.node().identity.generation

@@ -11,6 +11,7 @@ mod bundles;
 mod cluster;
 mod config;
 mod diagnostics;
+mod emergency_cdrs;
 mod emergency_outbox;
 mod feed;
 mod files;
@@ -48,6 +49,7 @@ pub use diagnostics::status::{
     HashReport, JoinStep, Joining, MemberState, NodeHash, NodeStatus, RaftRole, RecoveryStatus, Status,
     StorageState, Survives,
 };
+pub use emergency_cdrs::EmergencyCdrs;
 pub use emergency_outbox::EmergencyOutbox;
 pub use feed::{Feed, FeedClosed, FeedItem};
 pub use files::{RemoteFiles, StoreFileError};

@@ -35,6 +35,7 @@ pub(crate) struct Shared {
     pub(crate) halt: Halt,
     pub(crate) alerts: crate::AlertBoard,
     pub(crate) state_alerts: crate::alerts::StateAlerts,
+    pub(crate) emergency_cdrs: crate::EmergencyCdrs,
     pub(crate) emergency_outbox: crate::EmergencyOutbox,
     /// The progress of a snapshot or archive transfer.
     pub(crate) joining: Mutex<Option<Joining>>,
@@ -69,6 +70,7 @@ impl Shared {
             released_files: Default::default(),
             alerts: Default::default(),
             state_alerts: Default::default(),
+            emergency_cdrs: Default::default(),
             emergency_outbox: Default::default(),
             leases: Arc::new(Leases::new(node, incarnation, terms)),
             halt: Halt::default(),

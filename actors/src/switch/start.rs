@@ -373,6 +373,7 @@ fn start_services(services: &Services, dispatch: &Dispatch) {
     services.spawn("trunk-registrations", with(&dispatch.trunk_registrations, registration::serve));
     services.spawn("connection-keepalives", with(&dispatch.calls, crate::sip::connections::serve));
     services.spawn("recordings", with(&media.recordings, recordings::serve));
+    services.spawn("emergency-cdrs", with(&dispatch.calls, crate::calls::emergency_cdrs::serve));
     services.spawn("hep", with(&dispatch.calls, crate::hep::export::serve));
     let watched = (node.cluster.clone(), media.engine.clone());
     services.spawn("audio-alarm", with(&watched, crate::media::alarm::serve));

@@ -1,11 +1,12 @@
 //! Keeps on the disk what this node has to tell, and has told, that the Raft log may lack: incidents, sent alerts, the
-//! alerts that wait for the history, and emergency calls. A restart without a quorum then forgets none of it.
+//! alerts that wait for the history, and emergency calls with their CDRs. A restart then forgets none of it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use tandem_encoding::{Record, encode};
+use tandem_state::RefusedCall;
 use tandem_state::alerts::log::AlertRecord;
 use tandem_state::emergency::EmergencyCall;
 
@@ -28,6 +29,8 @@ struct Memory {
     unwritten: Vec<AlertRecord>,
     #[n(4)]
     emergency_calls: Vec<EmergencyCall>,
+    #[n(5)]
+    emergency_cdrs: Vec<RefusedCall>,
 }
 
 impl Memory {
@@ -39,6 +42,7 @@ impl Memory {
             sent: Vec::new(),
             unwritten: board.unwritten().values().cloned().collect(),
             emergency_calls: node.shared.emergency_outbox.pending(|_| true),
+            emergency_cdrs: node.shared.emergency_cdrs.all(),
         }
     }
 }
@@ -57,6 +61,12 @@ pub(crate) fn recall(node: &Node) {
     board.sent().merge(node.id(), memory.sent);
     board.unwritten().extend(memory.unwritten.into_iter().filter_map(|one| Some((one.alert()?.key(), one))));
     memory.emergency_calls.into_iter().for_each(|call| node.shared.emergency_outbox.report(call));
+    node.shared.emergency_cdrs.recall(memory.emergency_cdrs);
+}
+
+/// The CDRs of emergency calls that a stopped node has stored.
+pub(crate) fn emergency_cdrs(data: &Path) -> Result<Vec<RefusedCall>, SegmentError> {
+    Ok(checked_file::read::<Memory>(&data.join(FILE))?.unwrap_or_default().emergency_cdrs)
 }
 
 fn store(node: &Node) -> Result<(), SegmentError> {

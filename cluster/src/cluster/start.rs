@@ -240,6 +240,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "fitness", crate::fitness::run);
     tasks::restarted(&node, "survival-reports", crate::survival::report);
     tasks::restarted(&node, "alert-memory", crate::alerts::memory::keep);
+    tasks::restarted(&node, "emergency-cdrs", crate::emergency_cdrs::commit_orphans);
     tasks::restarted(&node, "scrub", crate::scrub::run);
     tasks::restarted(&node, "node-certificate", renewal::renew_periodically);
     tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);

@@ -11,8 +11,9 @@ use std::path::Path;
 use tandem_encoding::{Record, encode};
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, Archived, Stream};
 use tandem_state::billing::EntryKind;
+use tandem_state::calls::refused_cdr;
 use tandem_state::survival::EndedCall;
-use tandem_state::{Cdr, ClusterId, LedgerEntry, NodeId, TenantId};
+use tandem_state::{Cdr, ClusterId, LedgerEntry, NodeId, State, TenantId};
 
 use super::offline::{OfflineNode, open_archive};
 use crate::cluster::StartError;
@@ -78,9 +79,10 @@ pub async fn salvage(directory: &DataDirectory) -> Result<Salvaged, StartError> 
             node.log.close().await;
             let tenants =
                 node.state.index().by_name.iter().map(|(name, id)| (*id, name.to_string())).collect();
-            let found = Salvaged { tenants, ..Salvaged::default() }
+            let mut found = Salvaged { tenants, ..Salvaged::default() }
                 .read(directory, &node.identity, &node.replayed)
                 .await;
+            found.add_emergency_cdrs(&directory.path, &node.state);
             let receipt = SalvageReceipt { node: found.node, progress: node.progress(&directory.path) };
             return Ok(Salvaged { receipt: found.damaged.is_empty().then_some(receipt), ..found });
         }
@@ -130,6 +132,20 @@ impl Salvaged {
         }
         self.journal.retain(|call| call.cdrs.iter().any(|cdr| !archived.contains(&cdr.call)));
         self
+    }
+
+    /// Adds the CDRs of emergency calls that are in no log, and so have no position.
+    fn add_emergency_cdrs(&mut self, data: &Path, state: &State) {
+        let stored = crate::alerts::memory::emergency_cdrs(data)
+            .inspect_err(|error| self.damaged.push(format!("the emergency calls without a quorum: {error}")));
+        for call in stored.into_iter().flatten() {
+            let is_logged = state.calls.active().contains_key(&call.id)
+                || self.cdrs.iter().rev().any(|(_, cdr)| cdr.call == call.id);
+            if let Some(tenant) = state.tenant(call.tenant).filter(|_| !is_logged) {
+                let end = call.end.unwrap_or(call.start).max(call.start);
+                self.cdrs.push((u64::MAX, refused_cdr(&call, self.node, end, tenant.currency.clone())));
+            }
+        }
     }
 
     fn take(&mut self, record: ArchiveRecord) {

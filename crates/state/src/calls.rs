@@ -45,6 +45,7 @@ pub use call::{
     PARKED_FLOW, PIN_STEP_PREFIX, Party, Program, ProgramStep, StepKind, TRANSFER_FLOW,
 };
 pub use cause_response::{CauseResponse, response_for, response_for_direction};
+pub use cdr::refused_cdr;
 pub use control::{ControlEvent, ControlEventKind, LegControl, MoveKind, MoveOutcome, PartyMove, Playback};
 pub use control_order::{
     ControlAction, ControlOrder, ControlRefusal, DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET,

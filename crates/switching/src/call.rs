@@ -33,6 +33,7 @@ pub use failover::late_hangup::Outage;
 pub use failover::takeover::{Takeover, TakeoverLeg, call_of_invite, invite_of, legs_of};
 pub(crate) use failover::takeover::{invite_of_link, is_answer_to_previous_owner, leg_of_pickup};
 pub use features::confirmation::{CALLER_NAME_SOURCE, name_recording_id};
+pub use features::emergency::provisional_cdr;
 pub use features::monitoring::Monitoring;
 pub use features::pickup::Pickup;
 pub use flow::position::FlowPosition;

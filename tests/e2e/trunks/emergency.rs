@@ -48,6 +48,54 @@ fn a_ringing_emergency_call_connects_after_the_quorum_and_the_lease_are_lost() {
     await_cleared(&demo, 3, AlertKind::NoQuorum);
 }
 
+/// n3 has no quorum, and dies after one emergency call and during a second.
+fn lose_a_lone_node_with_emergency_calls(demo: &Demo) {
+    let (mut ann, mut psap) = caller_and_psap(demo, 3);
+    [1, 2].into_iter().for_each(|node| demo.kill(node));
+    await_fenced(demo, 3);
+    assert_connects(&mut ann, &mut psap);
+    let mut out = ann.call("999");
+    let mut inc = psap.ring_incoming();
+    psap.answer(&mut inc, 200, "OK");
+    ann.expect(&mut out, 200);
+    // The file changes with the running call's length, and each version is at most one behind.
+    let stored = || std::fs::read(demo.dir.join("n3/data/alerts")).unwrap_or_default();
+    for _ in 0..3 {
+        let before = stored();
+        eventually(SOON, "the call is stored", || (stored() != before).then_some(()));
+    }
+    demo.kill(3);
+}
+
+fn assert_both_have_a_cdr(demo: &Demo) {
+    let cdrs = eventually(3 * SOON, "the CDRs", || {
+        demo.get(1, "/readyz").ok().filter(|(status, _)| *status == 200)?;
+        Some(demo.items(1, "/v1/cdrs")).filter(|cdrs| cdrs.len() >= 2)
+    });
+    let mut ends = Vec::from_iter(cdrs.iter().map(|cdr| format!("{} {}", cdr["status"], cdr["cause"])));
+    ends.sort();
+    assert_eq!(ends, [r#""answered" "node_lost""#, r#""answered" "normal_clearing""#]);
+}
+
+#[test]
+fn emergency_calls_without_a_quorum_get_their_cdrs_after_a_restart() {
+    let demo = Demo::start();
+    lose_a_lone_node_with_emergency_calls(&demo);
+    [3, 1, 2].into_iter().for_each(|node| demo.restart(node));
+    assert_both_have_a_cdr(&demo);
+}
+
+#[test]
+fn a_salvage_brings_the_cdrs_of_emergency_calls_without_a_quorum() {
+    let demo = Demo::start();
+    lose_a_lone_node_with_emergency_calls(&demo);
+    [1, 2].into_iter().for_each(|node| demo.restart(node));
+    eventually(3 * SOON, "the quorum", || demo.get(1, "/readyz").ok().filter(|(status, _)| *status == 200));
+    let (code, out, error) = demo.cli(1, &["salvage", &demo.dir.join("n3/data").to_string_lossy()]);
+    assert_eq!((code, out.as_str()), (0, "2 CDRs brought over, 0 were known\n"), "{error}");
+    assert_both_have_a_cdr(&demo);
+}
+
 #[test]
 fn an_emergency_call_that_an_isolated_node_connected_continues_when_the_partition_heals() {
     let demo = Demo::start();

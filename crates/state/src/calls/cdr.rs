@@ -48,7 +48,7 @@ impl Calls {
         if self.active.contains_key(&refused.id) {
             return Err(Refusal::Exists(format!("call {}", refused.id)));
         }
-        let cdr = refused_cdr(refused, step, tenant.currency.clone());
+        let cdr = refused_cdr(refused, step.origin.node, step.now, tenant.currency.clone());
         if refused.cause == Cause::ClassNotAllowed {
             billing.count_barred_call(common, step, refused.tenant, &refused.from.number);
         }
@@ -267,9 +267,10 @@ fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> C
     }
 }
 
-fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) -> Cdr {
-    let start = refused.start.min(step.now);
-    let end = refused.end.map_or(start, |end| end.clamp(start, step.now));
+/// The CDR of a call that `node` has reported at `now`, and that was never in the replicated state.
+pub fn refused_cdr(refused: &RefusedCall, node: NodeId, now: ClusterTime, currency: String) -> Cdr {
+    let start = refused.start.min(now);
+    let end = refused.end.map_or(start, |end| end.clamp(start, now));
     let answer = refused.answer.map(|answer| answer.clamp(start, end));
     let billed_s = answer.map_or(0, |answer| nearest_second(end.since_ms(answer)).max(1));
     let summary = (!refused.dialled.is_empty() && refused.dialled != refused.to.number).then(|| {
@@ -295,7 +296,7 @@ fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) ->
         cause: refused.cause,
         faults: super::media_fault::bounded(&refused.faults),
         trunk: refused.trunk.clone(),
-        node: step.origin.node,
+        node,
         epoch: CallEpoch(1),
         quality: refused.measured.as_ref().and_then(|measured| measured.quality),
         charge: None,

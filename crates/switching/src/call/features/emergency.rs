@@ -1,7 +1,7 @@
 //! Emergency calls connect even if Raft cannot commit them. Their proposals are retried in the background.
 
 use tandem_state::emergency::EmergencyCall;
-use tandem_state::{CallEvent, CarrierResponse, Cause, LegId, Refusal, Reply};
+use tandem_state::{CallEvent, CarrierResponse, Cause, ClusterTime, LegId, Refusal, RefusedCall, Reply};
 
 use crate::call::attempts::Attempts;
 use crate::call::legs::Legs;
@@ -141,6 +141,16 @@ impl Attempts {
             legs.report_emergency(now, leg, Some(cause));
         }
     }
+}
+
+/// The CDR of an emergency call that the Raft log lacks, for the case that its node dies `now`.
+pub fn provisional_cdr(call: &Call, now: ClusterTime) -> Option<RefusedCall> {
+    let is_unknown = call.legs.is_unreplicated_emergency() && !call.legs.is_end_committed;
+    let cdr = is_unknown.then(|| call.record().refused_call())?;
+    Some(match cdr.end {
+        Some(_) => cdr,
+        None => RefusedCall { cause: Cause::NodeLost, end: Some(now), ..cdr },
+    })
 }
 
 impl Call {
