@@ -360,7 +360,13 @@ impl RecentCalls {
         let explaining =
             alarming.into_iter().filter(|(_, calls)| harm(calls) * 100 >= most * EXPLAINS_PERCENT);
         // With the same calls, a narrower scope says more. The order of `Scope` has those last.
-        explaining.rev().min_by_key(|(_, calls)| calls.len())
+        let (scope, calls) = explaining.rev().min_by_key(|(_, calls)| calls.len())?;
+        // All nodes have the same rates and trunks, even if only one has had calls.
+        let failure = most_frequent(calls.iter().filter_map(|call| call.failure));
+        let is_by_settings = measure != Measure::Silent && failure.is_some_and(Failure::is_by_settings);
+        let wider = Scope { node: scope.node.filter(|_| !is_by_settings), ..scope };
+        let of_wider = self.judged(measure, now, wider, explained);
+        Some(if measure.is_alarming(state, &of_wider) { (wider, of_wider) } else { (scope, calls) })
     }
 }
 

@@ -26,6 +26,12 @@ impl Failure {
         let status = cdr.carriers.last().and_then(|carrier| carrier.refused);
         Some(Failure { cause: response_for(cdr.cause).metric, status, blame: blame(state, cdr)? })
     }
+
+    /// Whether the call found no rate or no carrier.
+    pub(super) fn is_by_settings(self) -> bool {
+        let causes = [Cause::NoRate, Cause::BelowCost, Cause::UnknownNumber];
+        causes.into_iter().any(|cause| response_for(cause).metric == self.cause)
+    }
 }
 
 /// Every cause is named, so that a new one needs a decision.

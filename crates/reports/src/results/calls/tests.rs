@@ -193,6 +193,7 @@ fn domestic_calls_without_a_rate_or_a_carrier_raise_the_alert_also_for_one_tenan
     ] {
         let messages = Traffic::of_tenants(4).refuse("+44163296011", cause);
         assert!(messages.len() == 1 && messages[0].ends_with(&format!("`{name}`.")), "{messages:?}");
+        assert!(messages[0].contains(" of the cluster "), "no node is to blame: {messages:?}");
         for wrong in ["+3363296011", "+44909879011", "19"] {
             assert_eq!(Traffic::of_tenants(4).refuse(wrong, cause), [""; 0], "{wrong}");
         }
