@@ -208,3 +208,15 @@ async fn a_restart_forgets_no_incident_no_sent_alert_and_no_emergency_call() {
     assert_eq!(node.unreported_emergency_calls(), [call]);
     world.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_node_repairs_its_deleted_incarnation_file() {
+    let mut world = World::three().await;
+    let before = world.node(1).incarnation();
+    world.kill(1).await;
+    fs::remove_file(world.data(1).join("incarnation")).unwrap();
+    world.restart(1).await;
+    assert!(world.node(1).incarnation() > before);
+    world.propose(1, Command::Tick).await.outcome.unwrap();
+    world.stop().await;
+}

@@ -96,6 +96,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     if let Some(why) = starts.refusal() {
         return Err(StartError::Refused(why));
     }
+    crate::membership::identity::repair_incarnation(data, starts.last_incarnation())?;
     let encryption = Encryption::open(data, &config.storage_key)?;
     let secrets = Arc::new(Secrets::open(data, identity.cluster, identity.node)?);
     renewal::renew_at_start(&secrets, config.timing.certificate)?;
@@ -433,6 +434,7 @@ impl From<SecretsError> for StartError {
     fn from(error: SecretsError) -> StartError {
         match error {
             SecretsError::File(error) => error.into(),
+            error @ SecretsError::Missing(_) => StartError::Secrets(error.to_string()),
             SecretsError::Certificate(error) => StartError::Damaged(format!("secrets.json: {error}")),
             error @ (SecretsError::Exposed { .. } | SecretsError::NotOwn { .. } | SecretsError::OtherCa) => {
                 StartError::Secrets(error.to_string())

@@ -278,6 +278,13 @@ pub(crate) fn last_incarnation(data: &Path) -> Result<Incarnation, SegmentError>
     Ok(Incarnation(last))
 }
 
+/// Writes the file again if it is missing. The node would otherwise look like an older copy of its disk.
+pub(crate) fn repair_incarnation(data: &Path, last: Option<Incarnation>) -> Result<(), SegmentError> {
+    let Some(Incarnation(last)) = last.filter(|_| !has_run(data)) else { return Ok(()) };
+    tracing::warn!("the file {INCARNATION} was missing, and is written again");
+    replace_file(&data.join(INCARNATION), format!("{last}\n").as_bytes())
+}
+
 /// Increments the incarnation number durably. Requires the directory lock.
 pub(crate) fn increment_incarnation(data: &Path, _lock: &DirectoryLock) -> Result<Incarnation, SegmentError> {
     let next = last_incarnation(data)?.0 + 1;

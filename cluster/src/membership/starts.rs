@@ -112,6 +112,10 @@ impl Starts {
         Ok(earlier)
     }
 
+    pub(crate) fn last_incarnation(&self) -> Option<Incarnation> {
+        self.stored().starts.last().map(|start| start.incarnation)
+    }
+
     /// Records that a quorum has committed this start.
     pub(crate) fn note_served(&self, incarnation: Incarnation) {
         self.change_or_warn(|stored| stored.served = incarnation);

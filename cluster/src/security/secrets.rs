@@ -144,6 +144,8 @@ pub(crate) enum SecretsError {
     Exposed { path: PathBuf, mode: u32, source: std::io::Error },
     #[error("{}: the certificate does not belong to node {node} of cluster {cluster}", path.display())]
     NotOwn { path: PathBuf, cluster: ClusterId, node: NodeId },
+    #[error("{} is missing: it has this node's keys", .0.display())]
+    Missing(PathBuf),
     #[error("the certificate is not from this node's CA: complete `tandem cluster rotate-ca`")]
     OtherCa,
 }
@@ -171,6 +173,9 @@ impl Secrets {
     /// Loads the secrets from a node's data directory.
     pub(crate) fn open(data: &Path, cluster: ClusterId, node: NodeId) -> Result<Secrets, SecretsError> {
         let path = data.join(FILE);
+        if matches!(path.try_exists(), Ok(false)) {
+            return Err(SecretsError::Missing(path));
+        }
         restrict_to_owner(&path)?;
         let held = NodeSecrets::load(data)?;
         let certificate = PeerCertificate::new(CertificateDer::from(held.certificate.certificate.clone()));
