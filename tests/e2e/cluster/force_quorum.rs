@@ -176,3 +176,42 @@ fn two_survivors_that_were_forced_apart_raise_an_alert_until_one_is_shut_down() 
     demo.kill_watchdogs(&[1]);
     await_cleared(&demo, 3, AlertKind::ClusterForked);
 }
+
+#[test]
+fn a_chain_of_salvages_books_a_top_up_once_and_leaves_a_bank_transfer_to_staff() {
+    let demo = Demo::start();
+    demo.apply(&json!({
+        "rate_decks": [{"name": "retail", "currency": "GBP", "rates": [{"prefix": "+44", "per_minute": "0.60"}]}],
+        "tenants": [{"name": "acme", "currency": "GBP", "account": {"balance": "50.00", "rate_deck": "retail"}}],
+    }));
+    let id = demo.json(3, &["cluster", "status"])["cluster_id"].as_str().expect("an id").to_owned();
+    let serve = |node: u8| {
+        demo.restart(node);
+        eventually(LONG, "the node serves", || (demo.get(node, "/readyz").ok()?.0 == 200).then_some(()));
+    };
+    let salvage =
+        |at: u8, of: u8| demo.cli(at, &["salvage", &demo.dir.join(format!("n{of}/data")).to_string_lossy()]);
+    demo.kill_watchdogs(&[1, 2, 3]);
+    for (node, lost) in [(1, ["n2", "n3"]), (2, ["n1", "n3"]), (3, ["n1", "n2"])] {
+        let (code, message) = force_quorum(&demo, node, &lost, &id);
+        assert_eq!(code, 0, "{message}");
+    }
+
+    serve(1);
+    assert_eq!(demo.cli(1, &["account", "top-up", "acme", "7", "--reason", "bank transfer, typed"]).0, 0);
+    let transfer = json!({"amount": "20.00", "reference": "May"}).to_string();
+    let entered = demo.request(1, "POST", "/v1/tenants/acme/bank-transfers", &transfer).expect("a response");
+    assert!(entered.0 < 300, "{entered:?}");
+    demo.kill_watchdogs(&[1]);
+    serve(2);
+    let (code, out, _) = salvage(2, 1);
+    assert!(code == 1 && out.contains("it is a bank transfer"), "{out}");
+    demo.kill_watchdogs(&[2]);
+    serve(3);
+    for (of, booked) in [(2, "1 payments brought over"), (1, "0 payments brought over")] {
+        let (_, _, error) = salvage(3, of);
+        assert!(error.contains(booked), "{error}");
+    }
+    let (_, account) = demo.get(3, "/v1/tenants/acme/account").expect("a response");
+    assert!(account.contains(r#""balance":"57.00""#), "{account}");
+}

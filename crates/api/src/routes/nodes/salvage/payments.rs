@@ -53,6 +53,12 @@ pub(super) async fn book_if_new(
     if salvaged.entry.kind != EntryKind::TopUp {
         return Ok(Outcome::Left("it is a refund or a correction".to_owned()));
     }
+    // As a bare top-up, it would not keep its line of the bank statement from being booked again.
+    if is_bank_transfer(salvaged) {
+        return Ok(Outcome::Left(
+            "it is a bank transfer: import its statement again, or enter it".to_owned(),
+        ));
+    }
     let mut payments = session.view.commerce.payments_of(tenant);
     if payments.any(|payment| payment.state == PaymentState::Pending && payment.request.amount == amount) {
         return Ok(Outcome::Left(
@@ -65,6 +71,12 @@ pub(super) async fn book_if_new(
     let committed =
         api.cluster.propose(session.principal(), Some(key), Command::PostEntry { tenant, entry }).await?;
     Ok(committed.outcome.map_or_else(|refusal| Outcome::Left(refusal.to_string()), |_| Outcome::Booked))
+}
+
+/// The reason of such an entry has the ID of its payment. A top-up that staff have typed has none.
+fn is_bank_transfer(salvaged: &LedgerEntry) -> bool {
+    let id = salvaged.entry.reason.strip_prefix("bank transfer ").and_then(|rest| rest.split(' ').next());
+    id.is_some_and(|id| id.parse::<u64>().is_ok())
 }
 
 /// The reason under which a payment is booked here. It names the first booking, also after a chain of salvages.
