@@ -15,6 +15,7 @@ mod cluster;
 mod commerce;
 mod completion;
 pub(crate) mod config_file;
+mod confirmation;
 mod cutover;
 mod devices;
 mod doctor;

@@ -6,11 +6,17 @@ use tandem_api::views::nodes::recovery::{RecoveryView, RestoreView};
 
 use crate::cli::Format;
 use crate::client::Client;
+use crate::commands::confirmation::confirm;
 use crate::output::show;
 
 pub(crate) async fn drill(client: Client, end: bool, format: Format) -> anyhow::Result<()> {
     let recovery: RecoveryView = match end {
-        true => client.post("/v1/cluster/drill/end", &[], &json!({})).await?,
+        true => {
+            let warning = "A copy in service takes its original's trunks, and sends mail and payments. This cannot \
+                           be undone: stop the original first.";
+            confirm(warning, "the word \"end\"", "end")?;
+            client.post("/v1/cluster/drill/end", &[], &json!({})).await?
+        }
         false => client.get_status::<StatusView>("/v1/cluster").await?.recovery.unwrap_or_default(),
     };
     let not_restored = || "this cluster was not restored from a backup".to_owned();

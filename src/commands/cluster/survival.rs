@@ -1,14 +1,12 @@
 //! `tandem cluster survival`.
 
-use std::io::{BufRead, IsTerminal};
-
 use serde_json::json;
 use tandem_api::views::nodes::survival::{AllowanceSumView, SurvivalView};
 
 use crate::cli::Format;
 use crate::client::Client;
-use crate::failure::refused;
-use crate::output::{progress, show, table};
+use crate::commands::confirmation::confirm;
+use crate::output::{show, table};
 
 pub(crate) const PATH: &str = "/v1/cluster/survival";
 
@@ -21,31 +19,15 @@ pub(crate) async fn survival(
     let survival: SurvivalView = match (enabled, release) {
         (Some(enabled), _) => client.post(PATH, &[], &json!({ "enabled": enabled })).await?,
         (None, Some(node)) => {
-            confirm_release(&node)?;
+            let warning = format!(
+                "If {node} still connects calls somewhere, balances can be overspent: power it off first."
+            );
+            confirm(&warning, "its name", &node)?;
             client.post(&format!("{PATH}/release"), &[], &json!({ "node": node })).await?
         }
         (None, None) => client.get_status(PATH).await?,
     };
     show(format, &survival, render)
-}
-
-/// Only a person at a terminal is asked, so that scripts keep working.
-fn confirm_release(node: &str) -> anyhow::Result<()> {
-    let input = std::io::stdin();
-    if input.is_terminal() { ask_for_name(node, input.lock()) } else { Ok(()) }
-}
-
-fn ask_for_name(node: &str, mut input: impl BufRead) -> anyhow::Result<()> {
-    progress(&format!(
-        "If {node} still connects calls somewhere, balances can be overspent: power it off first. To continue, type \
-         its name:"
-    ));
-    let mut answer = String::new();
-    input.read_line(&mut answer)?;
-    match answer.trim() == node {
-        true => Ok(()),
-        false => Err(refused("this is not the node's name: nothing was changed", "")),
-    }
 }
 
 fn render(survival: &SurvivalView) -> String {
@@ -62,17 +44,4 @@ fn render(survival: &SurvivalView) -> String {
     };
     let heads = ["NODE", "STATE", "CALLS", "WAITING CDRS", "ALLOWANCES (TENANTS)"];
     format!("survival mode is {state}\n\n{}", table(heads, nodes))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_release_needs_the_nodes_name() {
-        assert_eq!(
-            ["n3\n", "yes\n", ""].map(|typed| ask_for_name("n3", typed.as_bytes()).is_ok()),
-            [true, false, false]
-        );
-    }
 }
