@@ -28,6 +28,11 @@ pub(super) async fn backup(client: Client, file: PathBuf, skip_damaged: bool) ->
     };
     let bytes = client.post_download("/v1/cluster/backup", &body, &mut Download::new(&new.file)).await?;
     new.keep()?;
+    if skip_damaged {
+        progress(
+            "the backup lacks each file that no node has intact; the alert `data_damaged` and a restore name them",
+        );
+    }
     print(&format!("{}: {bytes} bytes\n", file.display()))
 }
 

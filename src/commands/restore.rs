@@ -28,11 +28,17 @@ pub(super) async fn restore(
     let pieces = |name: &PieceName| source.piece(name);
     let restored =
         tandem_cluster::restore(&config.data_directory(), from, &pieces, &passphrase, options).await;
-    let Restored { node, head, is_migrated, object_stores, losses, original } =
+    let Restored { node, head, is_migrated, object_stores, losses, original, older_version } =
         restored.map_err(|error| with_hint(&error, &source))?;
     print(&format!("{}\n", node.cluster_id))?;
     if is_migrated {
         progress("migrated the backup from format 0 (commit e41f597) to the current format");
+    }
+    if let Some(version) = older_version {
+        progress(&format!(
+            "the backup has state machine version {version}, which the first start raises for good; to be able to go \
+             back to an older release, start with TANDEM_HOLD_VERSION=1"
+        ));
     }
     for name in object_stores {
         progress(&format!(
@@ -40,8 +46,7 @@ pub(super) async fn restore(
         ));
     }
     for (loss, older) in with_older_backups(losses, &head, &source, &passphrase) {
-        let older =
-            older.map_or("no older backup is known to have it".to_owned(), |name| format!("{name} has it"));
+        let older = older.unwrap_or_else(|| "no older backup is known to have it".to_owned());
         progress(&escape_controls(&format!("missing: {loss}; {older}")));
     }
     progress(&summary(&head, &config));
@@ -56,13 +61,13 @@ pub(super) async fn restore(
     Ok(())
 }
 
-/// Gives each loss the newest older backup that has it.
-fn with_older_backups<'a>(
+/// Gives each loss the newest older backup that has any of it, in words.
+fn with_older_backups(
     losses: Vec<Loss>,
     head: &BackupHead,
-    source: &'a BackupSource,
+    source: &BackupSource,
     passphrase: &str,
-) -> Vec<(Loss, Option<&'a str>)> {
+) -> Vec<(Loss, Option<String>)> {
     let mut losses: Vec<_> = losses.into_iter().map(|loss| (loss, None)).collect();
     let mut older = source.older();
     while losses.iter().any(|(_, found)| found.is_none())
@@ -74,8 +79,9 @@ fn with_older_backups<'a>(
         else {
             continue;
         };
-        for (loss, found) in &mut losses {
-            *found = found.or(inventory.has(loss).then_some(name));
+        for (loss, found) in losses.iter_mut().filter(|(_, found)| found.is_none()) {
+            let what = if inventory.has(loss) { "it" } else { "the first of them" };
+            *found = inventory.has_part_of(loss).then(|| format!("{name} has {what}"));
         }
     }
     losses

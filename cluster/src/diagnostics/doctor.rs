@@ -259,7 +259,9 @@ fn drill(original: &crate::Original) -> Option<Finding> {
 
 /// An operator has accepted the loss, and nothing is left to do.
 fn lost_records(lost: &[crate::archive::LostRecords]) -> Option<Finding> {
-    let named: Vec<String> = lost.iter().take(NAMED_MAX).map(ToString::to_string).collect();
+    let mut named: Vec<String> = lost.iter().take(NAMED_MAX).map(ToString::to_string).collect();
+    // Two recoveries can give up the same run.
+    named.dedup();
     let more = if lost.len() > NAMED_MAX { ", and more" } else { "" };
     (!lost.is_empty())
         .then(|| Finding::ok("lost history", format!("a recovery has given up {}{more}", named.join(", "))))

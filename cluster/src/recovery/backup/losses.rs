@@ -148,11 +148,20 @@ impl Inventory {
 
     /// Whether this backup has what another one has lost, in other pieces than the damaged ones.
     pub fn has(&self, loss: &Loss) -> bool {
+        self.has_up_to(loss, |lost| lost.end)
+    }
+
+    /// Like [`Inventory::has`], for at least the first of a run of records.
+    pub fn has_part_of(&self, loss: &Loss) -> bool {
+        self.has_up_to(loss, |lost| lost.first + 1)
+    }
+
+    fn has_up_to(&self, loss: &Loss, end: fn(LostRecords) -> u64) -> bool {
         let is_there = match loss.missing {
             Missing::Records(lost) => {
                 let count = self.head.records.get(ordinal(lost.stream)).copied().unwrap_or(0);
                 // A backup from after a loss has its placeholders.
-                count >= lost.end && self.head.position <= lost.position
+                count >= end(lost) && self.head.position <= lost.position
             }
             Missing::File(hash) => self.files.contains(&hash),
             Missing::Bundle(key) => self.bundles.contains(&key),

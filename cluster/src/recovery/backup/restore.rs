@@ -52,6 +52,8 @@ pub struct Restored {
     /// The records and files that the state refers to, and the restored cluster lacks.
     pub losses: Vec<Loss>,
     pub original: Original,
+    /// The backup's state machine version, if that is not the newest.
+    pub older_version: Option<u16>,
 }
 
 /// Restores a backup into `data` as the first node of a new cluster, offline. Active calls are ended, phones must
@@ -73,16 +75,11 @@ pub async fn restore(
     let _lock = crate::membership::setup::claim(data)?;
     match restore_into(to, &mut parts, keys, &head, options).await {
         // The identity is written last, so that a partly restored directory holds no node.
-        Ok((identity, object_stores, losses, original)) => {
+        Ok(Content { identity, object_stores, losses, original, version }) => {
             let node = crate::membership::setup::finish(data, &identity)?;
-            Ok(Restored {
-                node,
-                head,
-                is_migrated: parts.migration.is_some(),
-                object_stores,
-                losses,
-                original,
-            })
+            let (is_migrated, older_version) =
+                (parts.migration.is_some(), (version < newest()).then_some(version));
+            Ok(Restored { node, head, is_migrated, object_stores, losses, original, older_version })
         }
         Err(error) => {
             crate::membership::setup::undo(data);
@@ -91,13 +88,22 @@ pub async fn restore(
     }
 }
 
+/// A restored directory that has yet to get its identity.
+struct Content {
+    identity: Identity,
+    object_stores: Vec<String>,
+    losses: Vec<Loss>,
+    original: Original,
+    version: u16,
+}
+
 async fn restore_into(
     to: &DataDirectory,
     parts: &mut PartReader<'_, impl Read>,
     keys: Vec<Key>,
     head: &BackupHead,
     options: RestoreOptions,
-) -> Result<(Identity, Vec<String>, Vec<Loss>, Original), RestoreError> {
+) -> Result<Content, RestoreError> {
     if keys.is_empty() {
         return Err(damaged("it has no keys"));
     }
@@ -183,7 +189,7 @@ async fn restore_into(
         .with(&encryption)
         .store(&single_node_meta(identity.node, position), &state)
         .map_err(|e| damaged(&e))?;
-    Ok((identity, object_stores, losses, original))
+    Ok(Content { identity, object_stores, losses, original, version: state.apply_version })
 }
 
 /// Marks the CDRs of the calls that the restore has ended, which webhook feeds leave out.
