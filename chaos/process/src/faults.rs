@@ -2,10 +2,11 @@
 //! use the kernel. All other faults use the fault injection of the nodes' test builds (`src/node/faults.rs`).
 
 mod directory;
+mod disasters;
 mod partial;
 
 use crate::api::ApiRequest;
-use crate::history::FaultRecord;
+use crate::history::{FaultRecord, Recovery};
 use crate::script::{Direction, Fault, Step, Target};
 use crate::world::{World, signal};
 use anyhow::Context;
@@ -34,6 +35,10 @@ pub(crate) enum Undo {
     Replace(usize),
     /// Start the node, and replace it if it exits.
     StartOrReplace(usize),
+    /// Let this survivor meet the old majority, and then salvage and replace that.
+    Recover(usize),
+    /// Stop the restored copy on this node's machine.
+    StopCopy(usize),
     /// Give the worker with this pid its limit of open files back.
     FileLimit(usize, u32, Rlimit),
     /// Apply the trunk with its right port.
@@ -137,6 +142,8 @@ pub(crate) fn inject(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<A
             damage = directory::damage_one_file(&world.data(node), step.draw)?;
             Undo::StartOrReplace(node)
         }
+        Fault::ForcedQuorum => disasters::force_quorum(world, node).map(|()| Undo::Recover(node))?,
+        Fault::RestoredCopy => world.start_copy(node).map(|()| Undo::StopCopy(node))?,
         Fault::ClockJump => {
             world.inject_fault(node, &format!("clock {}", step.by_s.unwrap_or(0) * 1_000))?;
             Undo::ResetClock(node)
@@ -146,34 +153,28 @@ pub(crate) fn inject(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<A
         }
         Fault::FileLimit => partial::limit_files(world, node)?,
         Fault::WrongTrunk => partial::apply_trunk(world, 1).map(|()| Undo::RightTrunk)?,
-        Fault::Overload | Fault::Strangers | Fault::Random | Fault::RandomPartial => Undo::Nothing,
+        Fault::Overload | Fault::Strangers | Fault::Random | Fault::RandomPartial | Fault::RandomDisaster => {
+            Undo::Nothing
+        }
     };
-    let kills_process = matches!(undo, Undo::Start(_) | Undo::Replace(_) | Undo::StartOrReplace(_));
     let label = step_label(step, &nodes) + &damage;
-    let replaces_node = matches!(undo, Undo::Replace(_) | Undo::StartOrReplace(_));
+    let replaces_node = matches!(undo, Undo::Replace(_) | Undo::StartOrReplace(_) | Undo::Recover(_));
+    let kills_process = replaces_node || matches!(undo, Undo::Start(_));
     let record =
         FaultRecord { label, nodes, from_ms: at_ms, until_ms: u64::MAX, kills_process, replaces_node };
     Ok(ActiveFault { record, undo })
 }
 
-/// Undoes a fault.
-pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
-    match *undo {
+/// Undoes a fault. Only a forced quorum needs a recovery.
+pub(crate) fn undo(world: &World, undo: &Undo, now_ms: impl Fn() -> u64) -> anyhow::Result<Option<Recovery>> {
+    let undone = match *undo {
+        Undo::Recover(node) => return disasters::recover(world, node, now_ms).map(Some),
+        Undo::StopCopy(node) => disasters::stop_copy(world, node),
         Undo::Start(node) => world.start(node),
         // The processes may have exited in the meantime.
         Undo::Continue(ref pids) => pids.iter().try_for_each(|pid| signal(*pid, Signal::CONT)).or(Ok(())),
         Undo::LinkUp(node) => world.network_mode().set_link(node, true),
-        Undo::Heal => {
-            // A node's packet filter rules outlive its process.
-            for node in 0..3 {
-                world.network_mode().heal(node)?;
-                if world.worker(node).is_some() {
-                    world.inject_fault(node, "heal")?;
-                    world.delay_other_sites(node)?;
-                }
-            }
-            Ok(())
-        }
+        Undo::Heal => heal(world),
         Undo::DiskOk(node) => match world.worker(node) {
             Some(_) => world.inject_fault(node, "disk ok"),
             // A node exits if its disk fails for too long. Restart it as its supervisor would.
@@ -199,7 +200,20 @@ pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
         Undo::FileLimit(node, pid, limit) => partial::restore_files(world, node, pid, limit),
         Undo::RightTrunk => partial::apply_trunk(world, 0),
         Undo::Nothing => Ok(()),
+    };
+    undone.map(|()| None)
+}
+
+fn heal(world: &World) -> anyhow::Result<()> {
+    // A node's packet filter rules outlive its process.
+    for node in 0..3 {
+        world.network_mode().heal(node)?;
+        if world.worker(node).is_some() {
+            world.inject_fault(node, "heal")?;
+            world.delay_other_sites(node)?;
+        }
     }
+    Ok(())
 }
 
 /// Drains or undrains a node.

@@ -20,6 +20,7 @@ pub(crate) struct History {
     pub(crate) hosts: Vec<Ipv4Addr>,
     /// The faults that were injected.
     pub(crate) faults: Vec<FaultRecord>,
+    pub(crate) recoveries: Vec<Recovery>,
     pub(crate) phones: Vec<PhoneGroup>,
     /// All registration attempts.
     pub(crate) registrations: Vec<Registration>,
@@ -60,6 +61,17 @@ pub(crate) struct FaultRecord {
     pub(crate) replaces_node: bool,
 }
 
+/// The end of a split into two sides.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Recovery {
+    /// The nodes of the side that was given up.
+    pub(crate) shut_out: Vec<usize>,
+    /// From the meeting of the sides until those nodes were wiped.
+    pub(crate) during_ms: std::ops::Range<u64>,
+    /// The output of the commands that an operator has run.
+    pub(crate) report: String,
+}
+
 /// One group of test phones and their observations.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PhoneGroup {
@@ -97,6 +109,8 @@ pub(crate) struct Write {
     pub(crate) token: String,
     /// When a node acknowledged the write.
     pub(crate) acknowledged_ms: Option<u64>,
+    /// That node.
+    pub(crate) node: usize,
     /// The response when the request was sent again after the acknowledgement.
     pub(crate) retry_response: Option<WriteResponse>,
 }

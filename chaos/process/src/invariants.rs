@@ -17,6 +17,7 @@ mod no_acknowledged_write_lost;
 pub(crate) mod nothing_left;
 mod one_cdr;
 mod one_owner;
+mod one_side;
 mod recordings_whole;
 mod service_goes_on;
 mod tenants_isolated;
@@ -45,11 +46,16 @@ pub(crate) struct CheckResult {
 }
 
 /// All invariants.
-pub(crate) const ALL: [Invariant; 17] = [
+pub(crate) const ALL: [Invariant; 18] = [
     Invariant {
         name: "no-acknowledged-write-lost",
-        summary: "every acknowledged write is on all nodes",
+        summary: "every acknowledged write is on all nodes, or a recovery has named it",
         check: no_acknowledged_write_lost::check,
+    },
+    Invariant {
+        name: "one-side",
+        summary: "once two sides of a cluster have met, only one acknowledges writes",
+        check: one_side::check,
     },
     Invariant {
         name: "applied-once",

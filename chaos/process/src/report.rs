@@ -148,13 +148,13 @@ mod tests {
     #[test]
     fn an_inconclusive_invariant_is_not_counted_as_holding() {
         let whole = ran(invariants::fixture::history());
-        assert!(line(&whole).contains("17 of 17 invariants hold, 3 s"), "{}", line(&whole));
+        assert!(line(&whole).contains("18 of 18 invariants hold, 3 s"), "{}", line(&whole));
         let mut history = invariants::fixture::history();
         (history.registrations, history.writes) = (Vec::new(), Vec::new());
         let poor = ran(history);
-        assert!(line(&poor).contains("14 of 14 invariants hold, 3 had nothing to check"), "{}", line(&poor));
+        assert!(line(&poor).contains("14 of 14 invariants hold, 4 had nothing to check"), "{}", line(&poor));
         let page = page(&[poor]);
-        assert_eq!(page.matches("nothing to check").count(), 3);
+        assert_eq!(page.matches("nothing to check").count(), 4);
     }
 
     #[test]

@@ -83,6 +83,11 @@ fn history(
         !script.has_nat() || network_mode.phones_behind_nat(0).is_some(),
         "phones behind NAT need --namespaces yes, which needs root"
     );
+    anyhow::ensure!(
+        steps.iter().all(|step| step.fault != Fault::ForcedQuorum)
+            || network_mode.phones_behind_nat(0).is_some(),
+        "a forced quorum needs --namespaces yes, which needs root"
+    );
     let groups: Vec<Group> = script.workload.calls.iter().map(|group| group.value).collect();
     let size = (u64::try_from(largest)?, &groups[..]);
     let world = World::create((network_mode.clone(), script), program, dir, size)?;
@@ -176,12 +181,16 @@ impl<'scope> Runner<'scope, '_> {
                     Err(error) => history.run_errors.push(format!("{:?}: {error:#}", step.fault)),
                 },
                 ScriptAction::End(index) => {
-                    let undone = undos.get(index).map(|undo| faults::undo(self.world, undo));
+                    let undone =
+                        undos.get(index).map(|undo| faults::undo(self.world, undo, || self.now_ms()));
                     let now = self.now_ms();
                     if let Some(fault) = history.faults.get_mut(index) {
                         fault.until_ms = now;
-                        if let Some(Err(error)) = undone {
-                            history.run_errors.push(format!("undoing {}: {error:#}", fault.label));
+                        match undone.transpose() {
+                            Ok(recovery) => history.recoveries.extend(recovery.flatten()),
+                            Err(error) => {
+                                history.run_errors.push(format!("undoing {}: {error:#}", fault.label))
+                            }
                         }
                     }
                 }
@@ -294,7 +303,7 @@ fn metrics(world: &World, index: usize) -> BTreeMap<String, f64> {
 
 /// Deletes the data directories of a run that passed, and keeps the logs.
 pub(crate) fn remove_data(dir: &Path) {
-    for node in ["n1", "n2", "n3"] {
+    for node in ["n1", "n2", "n3", "copy"] {
         for folder in ["data", "kept"] {
             let _ = std::fs::remove_dir_all(dir.join(node).join(folder));
         }

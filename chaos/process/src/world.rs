@@ -2,6 +2,7 @@
 
 mod cloud;
 pub(crate) mod content;
+mod copy;
 mod process;
 mod site_delay;
 
@@ -17,7 +18,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::SocketAddrV4;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -160,7 +161,7 @@ impl World {
         self.folder(index).join("data")
     }
 
-    fn config(&self, index: usize) -> PathBuf {
+    pub(crate) fn config(&self, index: usize) -> PathBuf {
         self.folder(index).join("tandem.toml")
     }
 
@@ -201,16 +202,7 @@ impl World {
 
     /// Runs the CLI against a node, in that node's namespace. A non-zero exit status is an error.
     pub(crate) fn cli(&self, index: usize, arguments: &[&str]) -> anyhow::Result<Output> {
-        let mut words =
-            self.network_mode.command_prefix(index).into_iter().chain([self.program.clone().into()]);
-        let first = words.next().context("empty command line")?;
-        let output = Command::new(first)
-            .args(words)
-            .args(arguments)
-            .env("TANDEM_API", format!("http://{}:8080", self.network_mode.node(index)))
-            .env("TANDEM_TOKEN", &self.token)
-            .output()
-            .with_context(|| self.program.display().to_string())?;
+        let output = self.try_cli(index, arguments, "")?;
         if output.status.success() {
             return Ok(output);
         }
@@ -218,17 +210,42 @@ impl World {
         bail!("tandem {}: {}", arguments.join(" "), stderr_text.trim())
     }
 
+    /// Like [`World::cli`], with a line of input and any exit status.
+    pub(crate) fn try_cli(&self, index: usize, arguments: &[&str], input: &str) -> anyhow::Result<Output> {
+        let mut words =
+            self.network_mode.command_prefix(index).into_iter().chain([self.program.clone().into()]);
+        let first = words.next().context("empty command line")?;
+        let mut child = Command::new(first)
+            .args(words)
+            .args(arguments)
+            .env("TANDEM_API", format!("http://{}:8080", self.network_mode.node(index)))
+            .env("TANDEM_TOKEN", &self.token)
+            .env("TANDEM_PASSPHRASE", &self.token)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .with_context(|| self.program.display().to_string())?;
+        // A command that reads nothing may have exited already.
+        let _ = writeln!(child.stdin.take().context("no standard input")?, "{input}");
+        Ok(child.wait_with_output()?)
+    }
+
     /// Starts a node.
     pub(crate) fn start(&self, index: usize) -> anyhow::Result<()> {
-        let config = self.config(index).into_os_string();
+        self.start_in(index, &self.folder(index))
+    }
+
+    /// Starts the node of a folder, on the machine of node `index`.
+    fn start_in(&self, index: usize, folder: &Path) -> anyhow::Result<()> {
         let words = self.network_mode.command_prefix(index).into_iter().chain([
             self.program.clone().into(),
             "node".into(),
             "run".into(),
             "--config".into(),
-            config,
+            folder.join("tandem.toml").into_os_string(),
         ]);
-        let process = Process::start(&words.collect::<Vec<_>>(), &self.folder(index).join("tandem.log"))?;
+        let process = Process::start(&words.collect::<Vec<_>>(), &folder.join("tandem.log"))?;
         self.node(index).processes.push(process);
         Ok(())
     }
@@ -268,9 +285,13 @@ impl World {
     /// Replaces a permanently lost node with a new one, following `deploy/runbooks/node-lost.md`.
     pub(crate) fn replace(&self, index: usize) -> anyhow::Result<()> {
         let via = (index + 1) % self.layout.full_nodes();
-        let lost = self.name(index);
-        self.cli(via, &["cluster", "remove", &lost])?;
-        self.node(index).name = format!("{lost}b");
+        self.cli(via, &["cluster", "remove", &self.name(index)])?;
+        self.join_anew(index, via)
+    }
+
+    /// Wipes a machine whose node is no longer a member, and joins it under a new name.
+    pub(crate) fn join_anew(&self, index: usize, via: usize) -> anyhow::Result<()> {
+        self.node(index).name.push('b');
         let _ = fs::remove_dir_all(self.data(index));
         self.write_config(index)?;
         self.join(index, via)?;
@@ -279,9 +300,7 @@ impl World {
 
     /// The pid of the node's worker, if it is running.
     pub(crate) fn worker(&self, index: usize) -> Option<u32> {
-        let text = fs::read_to_string(self.folder(index).join("tandem.pid")).ok()?;
-        let pid = text.trim().parse().ok()?;
-        is_alive(pid).then_some(pid)
+        worker_in(&self.folder(index))
     }
 
     /// The pid of the node's watchdog, which is the worker's parent.
@@ -339,6 +358,11 @@ impl World {
                 && self.status(index).is_some_and(|status| shows_healthy(&status))
         })
     }
+}
+
+fn worker_in(folder: &Path) -> Option<u32> {
+    let pid = fs::read_to_string(folder.join("tandem.pid")).ok()?.trim().parse().ok()?;
+    is_alive(pid).then_some(pid)
 }
 
 fn shows_healthy(status: &Value) -> bool {

@@ -4,7 +4,7 @@
 use super::CheckResult;
 use crate::history::{
     AlertList, BalanceOp, ClusterView, FaultRecord, FinalNodeState, History, ObservedEvent, PhoneGroup,
-    Registration, Write, WriteResponse,
+    Recovery, Registration, Write, WriteResponse,
 };
 use crate::script::Bounds;
 use serde_json::json;
@@ -143,6 +143,7 @@ pub(crate) fn history() -> History {
         key: format!("key-{number}"),
         token: format!("chaos-{number}"),
         acknowledged_ms: Some(3_000 * (number + 1)),
+        node: 0,
         retry_response: Some(WriteResponse::Replayed),
     };
     History {
@@ -158,6 +159,7 @@ pub(crate) fn history() -> History {
             kills_process: true,
             replaces_node: false,
         }],
+        recoveries: vec![Recovery { shut_out: vec![2], during_ms: 5_000..7_000, report: String::new() }],
         phones: vec![phones(), prepaid_call()],
         registrations: (1..11).map(registration).collect(),
         writes: (0..3).map(write).collect(),

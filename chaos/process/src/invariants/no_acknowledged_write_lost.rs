@@ -1,5 +1,5 @@
-//! All acknowledged registrations and API writes are on all nodes at the end. Removing a node from the cluster also
-//! removes its registrations; that is accepted only if an event reports it.
+//! All acknowledged registrations, API writes and top-ups are on all nodes at the end, or a recovery's output names
+//! them. Removing a node from the cluster also removes its registrations; that is accepted only if an event reports it.
 
 use super::CheckResult;
 use crate::history::{FinalNodeState, History, Registration};
@@ -18,7 +18,10 @@ pub(super) fn check(history: &History) -> CheckResult {
         .iter()
         .filter(|write| write.acknowledged_ms.is_some())
         .map(|write| write.token.as_str())
+        .filter(|token| !is_named(history, token))
         .collect();
+    let paid = history.balance_ops.iter().filter(|op| op.response.is_some() && !op.reason.is_empty());
+    let paid = Vec::from_iter(paid.map(|op| op.reason.as_str()).filter(|reason| !is_named(history, reason)));
     for node in &history.final_states {
         let (contacts, tokens) =
             (contacts(node), node.tokens.iter().map(String::as_str).collect::<BTreeSet<_>>());
@@ -33,6 +36,10 @@ pub(super) fn check(history: &History) -> CheckResult {
         }));
         let lost = written.iter().filter(|token| !tokens.contains(*token));
         result.violations.extend(lost.map(|token| format!("{}: the token {token} is gone", node.name)));
+        // A salvage puts a note before the reason.
+        let reasons = || node.ledger.iter().filter_map(|entry| entry.get("reason")?.as_str());
+        let lost = paid.iter().filter(|paid| !reasons().any(|reason| reason.ends_with(**paid)));
+        result.violations.extend(lost.map(|reason| format!("{}: the top-up of {reason} is gone", node.name)));
     }
     result.checked = (registered.len() + written.len()) * history.final_states.len();
     result.stats = format!(
@@ -42,6 +49,13 @@ pub(super) fn check(history: &History) -> CheckResult {
         gone.len()
     );
     result
+}
+
+/// All names end with a number.
+fn is_named(history: &History, name: &str) -> bool {
+    history.recoveries.iter().any(|recovery| {
+        recovery.report.split(name).skip(1).any(|rest| !rest.starts_with(|next: char| next.is_ascii_digit()))
+    })
 }
 
 /// Extension and Contact user of each registration.
@@ -92,6 +106,23 @@ mod tests {
         let mut history = fixture::history();
         history.writes.push(crate::history::Write { token: "open".into(), ..Default::default() });
         assert!(check(&history).holds());
+    }
+
+    #[test]
+    fn a_write_may_be_missing_only_if_a_recovery_names_it() {
+        let violations = |report: &str| {
+            let mut history = fixture::history();
+            history.final_states[0].tokens.retain(|token| token != "chaos-1");
+            history.final_states[0].ledger.clear();
+            history.recoveries.push(crate::history::Recovery { report: report.into(), ..Default::default() });
+            check(&history).violations
+        };
+        let unnamed = violations("put token chaos-12");
+        assert_eq!(
+            unnamed[..2],
+            ["n1: the token chaos-1 is gone", "n1: the top-up of client 0, round 0 is gone"]
+        );
+        assert_eq!(violations("put token chaos-1\n(client 0, round 0)").len(), unnamed.len() - 2);
     }
 
     #[test]

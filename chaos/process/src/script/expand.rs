@@ -40,8 +40,9 @@ pub(super) fn expand_random(steps: &mut Vec<Spanned<Step>>, seed: u64) {
         rng.below(1);
         step.value.draw = rng.below(u64::MAX);
     }
-    let is_random =
-        |step: &mut Spanned<Step>| matches!(step.value.fault, Fault::Random | Fault::RandomPartial);
+    let is_random = |step: &mut Spanned<Step>| {
+        matches!(step.value.fault, Fault::Random | Fault::RandomPartial | Fault::RandomDisaster)
+    };
     let random: Vec<Spanned<Step>> = steps.extract_if(.., is_random).collect();
     for step in random {
         let count = step.value.faults.unwrap_or(1);
@@ -50,6 +51,9 @@ pub(super) fn expand_random(steps: &mut Vec<Spanned<Step>>, seed: u64) {
             let at_s = step.value.at_s + each_s * f64::from(number);
             let value = match step.value.fault {
                 Fault::Random => random_step(&mut rng, at_s, each_s),
+                Fault::RandomDisaster => {
+                    disaster_step(&mut rng, seed.wrapping_add(number.into()), at_s, each_s)
+                }
                 _ => partial_step(&mut rng, seed.wrapping_add(number.into()), at_s, each_s),
             };
             steps.push(Spanned { value, ..step.clone() });
@@ -99,4 +103,16 @@ fn partial_step(rng: &mut Rng, turn: u64, at_s: f64, each_s: f64) -> Step {
         9 => Step { node: None, ..at_node(Fault::WrongTrunk) },
         _ => Step { node: None, ..at_node(Fault::HungResolver) },
     }
+}
+
+/// Generates one disaster that lasts a third of its time slot. The kinds come in turn.
+fn disaster_step(rng: &mut Rng, turn: u64, at_s: f64, each_s: f64) -> Step {
+    // The first numbers of neighbouring seeds are alike.
+    rng.below(1);
+    let fault = match turn % 3 {
+        0 => Fault::DamagedFile,
+        1 => Fault::RestoredCopy,
+        _ => Fault::ForcedQuorum,
+    };
+    Step { node: rng.pick(&TARGETS), draw: rng.below(u64::MAX), ..Step::new(fault, at_s, each_s / 3.0) }
 }

@@ -67,6 +67,10 @@ pub(crate) enum Fault {
     RestoredDirectory,
     /// The node dies, and one of its files is damaged.
     DamagedFile,
+    /// The node is cut off, and is made the only voter while the old majority serves.
+    ForcedQuorum,
+    /// A backup is restored on the node's machine, and runs beside its original.
+    RestoredCopy,
     /// The wall clock jumps.
     ClockJump,
     /// A tenant exceeds its call rate limit.
@@ -89,6 +93,8 @@ pub(crate) enum Fault {
     Random,
     /// Like `Random`, with faults that leave a part of the service working.
     RandomPartial,
+    /// Like `Random`, with a damaged file, a restored copy and a forced quorum.
+    RandomDisaster,
 }
 
 impl Fault {
@@ -229,7 +235,7 @@ fn check_values(step: &Step) -> Result<(), &'static str> {
         (Fault::Ports, ..) if step.ports.is_some_and(|(first, last)| first > last) => {
             Err("needs its first port before its last")
         }
-        (Fault::Random | Fault::RandomPartial, ..) if step.faults == Some(0) => {
+        (Fault::Random | Fault::RandomPartial | Fault::RandomDisaster, ..) if step.faults == Some(0) => {
             Err("needs at least one fault")
         }
         _ => Ok(()),
@@ -251,6 +257,8 @@ fn parameters(fault: Fault) -> (&'static [&'static str], &'static [&'static str]
         | Fault::TornTail
         | Fault::WipedDirectory
         | Fault::DamagedFile
+        | Fault::ForcedQuorum
+        | Fault::RestoredCopy
         | Fault::RestoredDirectory => (&["node"], &[]),
         Fault::Partition => (&[], &["node", "site"]),
         Fault::OneWay => (&["node", "direction"], &[]),
@@ -262,6 +270,6 @@ fn parameters(fault: Fault) -> (&'static [&'static str], &'static [&'static str]
         Fault::Ports => (&["node", "ports"], &["direction"]),
         Fault::HalfCarrier | Fault::HungResolver => (&[], &["node"]),
         Fault::WrongTrunk => (&[], &[]),
-        Fault::Random | Fault::RandomPartial => (&["faults"], &[]),
+        Fault::Random | Fault::RandomPartial | Fault::RandomDisaster => (&["faults"], &[]),
     }
 }

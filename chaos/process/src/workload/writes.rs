@@ -43,6 +43,7 @@ fn write_with_retries(world: &World, name: &str, first: usize, clock: Instant) -
         match send(world, node, &write) {
             Some(WriteResponse::Other(201) | WriteResponse::Replayed) => {
                 write.acknowledged_ms = u64::try_from(clock.elapsed().as_millis()).ok();
+                write.node = node;
             }
             _ => {
                 node = (node + 1) % 3;
