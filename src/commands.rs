@@ -196,7 +196,9 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         }
         Command::Objects(command) => run_objects(command),
         Command::Token(command) => run_token(command),
-        Command::Backup { file, config: Some(config), .. } => backup::backup_stopped(&config, &file),
+        Command::Backup { file, config: Some(config), skip_damaged, .. } => {
+            backup::backup_stopped(&config, &file, skip_damaged)
+        }
         Command::Backup { file, config: None, skip_damaged, remote } => {
             with_client(&remote, |client| backup::backup(client, file, skip_damaged))
         }

@@ -3,6 +3,7 @@
 pub(crate) mod backup;
 pub(crate) mod directory;
 pub(crate) mod force_quorum;
+mod intact_log;
 pub(crate) mod notes;
 pub(crate) mod offline;
 pub(crate) mod original;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use serde_json::json;
 use tandem_api::{BACKUP_FAILED, PASSPHRASE_MIN};
+use tandem_cluster::{StartError, StoppedBackupError};
 use tandem_integrations::buckets::HistoryObjects;
 use tandem_transport::http::HttpClient;
 
@@ -37,7 +38,7 @@ pub(super) async fn backup(client: Client, file: PathBuf, skip_damaged: bool) ->
 }
 
 /// Writes a backup of a stopped node's data directory.
-pub(super) fn backup_stopped(config: &Path, file: &Path) -> anyhow::Result<()> {
+pub(super) fn backup_stopped(config: &Path, file: &Path, skip_damaged: bool) -> anyhow::Result<()> {
     let (config, passphrase) = (Config::load(config)?, passphrase()?);
     if passphrase.chars().count() < PASSPHRASE_MIN {
         return Err(refused(format!("the passphrase must have at least {PASSPHRASE_MIN} characters"), ""));
@@ -48,17 +49,27 @@ pub(super) fn backup_stopped(config: &Path, file: &Path) -> anyhow::Result<()> {
         switch_to_owner(&config.data)?;
         let objects = Arc::new(HistoryObjects::new(HttpClient::default(), download_runtime()?));
         super::wait(async {
-            let written =
-                tandem_cluster::backup_stopped(&config.data_directory(), objects, &passphrase, &new.file)
-                    .await;
-            let hint = "the node must be stopped; for a running one, leave out --config";
-            let (head, losses) = written.map_err(|error| refused(error.to_string(), hint))?;
+            let written = tandem_cluster::backup_stopped(
+                &config.data_directory(),
+                objects,
+                &passphrase,
+                skip_damaged,
+                &new.file,
+            )
+            .await;
+            let (head, losses) = written.map_err(|error| {
+                let hint = match error {
+                    StoppedBackupError::Directory(StartError::Damaged(_)) if !skip_damaged => {
+                        "if no node is intact, --skip-damaged takes the state from before the damage"
+                    }
+                    StoppedBackupError::Directory(StartError::Damaged(_)) => "try another node's directory",
+                    _ => "the node must be stopped; for a running one, leave out --config",
+                };
+                refused(error.to_string(), hint)
+            })?;
             progress(&format!("the backup has the state at Raft log position {}", head.position));
             for loss in losses {
-                progress(&format!(
-                    "the node lacks this, and so does the backup: {}",
-                    escape_controls(&loss.to_string())
-                ));
+                progress(&format!("the node lacks this, and so does the backup: {}", escape_controls(&loss)));
             }
             Ok(())
         })

@@ -67,7 +67,7 @@ impl Log {
     }
 
     /// Opens or creates the log in `directory` and starts its I/O thread.
-    fn open_with(
+    pub(crate) fn open_with(
         disk: &Arc<dyn Disk>,
         health: &Arc<Health>,
         encryption: &Arc<Encryption>,

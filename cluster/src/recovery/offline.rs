@@ -8,6 +8,7 @@ use openraft::{BasicNode, EntryPayload, Membership};
 use tandem_state::State;
 use tandem_state::archive::Archived;
 
+use super::intact_log::IntactLog;
 use crate::cluster::StartError;
 use crate::config::Timing;
 use crate::integrity::failed_entry::{FailedEntry, RefusedEntries};
@@ -33,16 +34,32 @@ pub(super) struct OfflineNode {
     /// The archive records produced by replaying its Raft log.
     pub(super) replayed: Vec<Archived>,
     pub(super) log: Log,
+    /// Set if `log` is only the part before some damage.
+    pub(super) intact: Option<IntactLog>,
     _lock: DirectoryLock,
 }
 
 impl OfflineNode {
     pub(super) async fn open(directory: &DataDirectory) -> Result<OfflineNode, StartError> {
+        OfflineNode::open_with(directory, false).await
+    }
+
+    /// With `skips_damage`, a damaged Raft log gives the state from before the damage. Such a node must not be changed.
+    pub(super) async fn open_with(
+        directory: &DataDirectory,
+        skips_damage: bool,
+    ) -> Result<OfflineNode, StartError> {
         let data = directory.path.as_path();
         let (identity, lock) = super::directory::lock(data)?;
         let encryption = Encryption::open(data, &directory.storage_key)?;
         let (disk, health) = (crate::storage::disk::system(), Arc::default());
-        let mut log = Log::of_node(&disk, &health, &encryption, data, Timing::default().segment_bytes)?;
+        let (mut log, intact) =
+            match Log::of_node(&disk, &health, &encryption, data, Timing::default().segment_bytes) {
+                Err(damage) if skips_damage => {
+                    IntactLog::open(data, &encryption, damage).map(|(log, intact)| (log, Some(intact)))?
+                }
+                opened => (opened?, None),
+            };
         let (mut state, mut applied, mut membership) = (State::default(), None, Membership::default());
         let snapshots = SnapshotFiles::open(&disk, &data.join("snapshots"))?.with(&encryption);
         snapshots.check_covers(log.begins_after())?;
@@ -77,7 +94,7 @@ impl OfflineNode {
             applied = Some(entry.log_id);
         }
         let last = applied.ok_or_else(|| damaged("the Raft log is empty: there is no state to recover"))?;
-        Ok(OfflineNode { identity, state, membership, last, failed, replayed, log, _lock: lock })
+        Ok(OfflineNode { identity, state, membership, last, failed, replayed, log, intact, _lock: lock })
     }
 
     pub(super) fn progress(&self, data: &Path) -> Progress {

@@ -215,3 +215,42 @@ fn a_chain_of_salvages_books_a_top_up_once_and_leaves_a_bank_transfer_to_staff()
     let (_, account) = demo.get(3, "/v1/tenants/acme/account").expect("a response");
     assert!(account.contains(r#""balance":"57.00""#), "{account}");
 }
+
+#[test]
+fn a_backup_of_a_node_with_a_damaged_log_ends_before_the_damage() {
+    let demo = Demo::start();
+    let token =
+        |id: &str| assert_eq!(demo.cli(1, &["token", "create", "--id", id, "--role", "operator"]).0, 0);
+    let segment = demo.dir.join("n1/data/raft/00000000000000000000.seg");
+    token("before");
+    let intact = std::fs::read(&segment).expect("the log").len();
+    ["after", "later", "last"].into_iter().for_each(token);
+    demo.kill_watchdogs(&[1, 2, 3]);
+    let mut bytes = std::fs::read(&segment).expect("the log");
+    bytes[intact..intact + 64].fill(0);
+    std::fs::write(&segment, &bytes).expect("the log");
+
+    let run = |arguments: &[&str]| {
+        let mut command = std::process::Command::new(crate::support::demo::tandem());
+        let done =
+            command.args(arguments).env("TANDEM_PASSPHRASE", "open sesame, please").output().expect("tandem");
+        (done.status.success(), String::from_utf8_lossy(&done.stderr).into_owned())
+    };
+    let [file, config] =
+        ["backup", "n1/tandem.toml"].map(|name| demo.dir.join(name).to_string_lossy().into_owned());
+    let (is_done, error) = run(&["backup", &file, "--config", &config]);
+    assert!(!is_done && error.contains("--skip-damaged"), "{error}");
+    let (is_done, error) = run(&["backup", &file, "--config", &config, "--skip-damaged"]);
+    assert!(is_done && error.contains("the changes after"), "{error}");
+    assert_eq!(std::fs::read(&segment).expect("the log"), bytes);
+
+    std::fs::rename(demo.dir.join("n1/data"), demo.dir.join("damaged")).expect("a move");
+    let (is_done, error) = run(&["restore", &file, "--config", &config]);
+    assert!(is_done, "{error}");
+    demo.restart(1);
+    let tokens = eventually(LONG, "the copy answers", || {
+        demo.get(1, "/v1/tokens").ok().filter(|(status, _)| *status == 200)
+    })
+    .1;
+    assert!(tokens.contains(r#""before""#) && !tokens.contains(r#""after""#), "{tokens}");
+}

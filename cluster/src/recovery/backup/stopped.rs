@@ -29,16 +29,17 @@ pub enum StoppedBackupError {
     Backup(#[from] BackupError),
 }
 
-/// Writes a backup of all that a stopped node has in its Raft log, up to an entry that panics. Also returns what
-/// the node lacks, and so the backup too.
+/// Writes a backup of all that a stopped node has in its Raft log, up to an entry that panics, or with
+/// `skips_damage` up to a damaged one. Also returns what the node lacks, and so the backup too, in words.
 pub async fn backup_stopped(
     directory: &DataDirectory,
     objects: Arc<dyn Objects>,
     passphrase: &str,
+    skips_damage: bool,
     to: impl Write,
-) -> Result<(BackupHead, Vec<Loss>), StoppedBackupError> {
+) -> Result<(BackupHead, Vec<String>), StoppedBackupError> {
     let data = directory.path.as_path();
-    let mut node = OfflineNode::open(directory).await?;
+    let mut node = OfflineNode::open_with(directory, skips_damage).await?;
     node.log.close().await;
     let secrets = Secrets::open(data, node.identity.cluster, node.identity.node).map_err(StartError::from)?;
     let files = Files::open(&crate::storage::disk::system(), data.join("files")).map_err(damaged)?;
@@ -67,7 +68,11 @@ pub async fn backup_stopped(
     lost.extend(source.damaged.iter().flat_map(RefCell::take));
     let losses = losses::describe(&node.state, &lost, source.omitted.iter().flat_map(RefCell::take), &[]);
     archive.sync_handle().close().await;
-    Ok((written?, losses))
+    let later = node
+        .intact
+        .as_ref()
+        .map(|intact| format!("the changes after {}, because {}", node.state.time.rfc3339(), intact.cause));
+    Ok((written?, later.into_iter().chain(losses.iter().map(Loss::to_string)).collect()))
 }
 
 /// The replayed records that the archive lacks. They are not added to it, because their entries may be uncommitted.
