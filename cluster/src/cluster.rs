@@ -262,6 +262,11 @@ impl Cluster {
         self.node().fetch_missing_files().await
     }
 
+    /// Some of the referenced files that no reachable node has.
+    pub async fn lost_files(&self) -> Vec<FileHash> {
+        self.node().lost_files().await
+    }
+
     /// Writes a backup of the state and the archive, encrypted with a passphrase. Blocks the calling thread.
     pub fn backup(
         &self,

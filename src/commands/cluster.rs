@@ -192,7 +192,8 @@ pub(super) async fn transfer_leader(client: Client, node: String, format: Format
 }
 
 pub(super) async fn remove(client: Client, node: String, format: Format) -> anyhow::Result<()> {
-    client.delete(&format!("/v1/cluster/nodes/{}", segment(&node))).await?;
+    let warnings = client.delete_with_warnings(&format!("/v1/cluster/nodes/{}", segment(&node))).await?;
+    warnings.iter().for_each(|warning| crate::output::progress(&format!("warning: {warning}")));
     print_done(format, &node, "is removed")
 }
 

@@ -13,6 +13,9 @@ use crate::node::Node;
 
 /// The longest pause within a file. It blocks a thread, for which a stopping node waits.
 const PART_REST_MAX: Duration = Duration::from_millis(500);
+/// A witness or a new node has to ask its peers for each file.
+const SEARCH_TIME: Duration = Duration::from_secs(3);
+const LOST_MAX: usize = 1_000;
 
 impl Node {
     /// The damaged files that this node needs. The upkeep deletes the others, like any file without a reference.
@@ -44,9 +47,7 @@ impl Node {
         rest: impl Fn(Duration) -> Duration + Send + 'static,
     ) -> io::Result<u64> {
         if !self.files.has(hash) {
-            if self.is_lost(hash).await {
-                self.files.report_damage(hash, &"no node has it");
-            }
+            self.report_lost(&[hash]).await;
             return Ok(0);
         }
         let node = Arc::clone(self);
@@ -78,6 +79,30 @@ impl Node {
                 std::thread::sleep(rest(began.elapsed()).min(PART_REST_MAX));
             }
             began = Instant::now();
+        }
+    }
+
+    /// Some of the referenced files that no reachable node has. The search ends after [`SEARCH_TIME`].
+    pub(crate) async fn lost_files(&self) -> Vec<FileHash> {
+        let (view, deadline, mut lost) =
+            (self.shared.view.load_full(), tokio::time::Instant::now() + SEARCH_TIME, Vec::new());
+        for hash in BTreeSet::from_iter(view.local_files().filter(|hash| !self.files.has(*hash))) {
+            if lost.len() >= LOST_MAX || tokio::time::Instant::now() > deadline {
+                break;
+            }
+            if !self.is_moved(hash) && self.part_from_peers(hash.into(), 0).await.is_none() {
+                lost.push(hash);
+            }
+        }
+        lost
+    }
+
+    /// Lists those of these files as damaged that no node has.
+    pub(super) async fn report_lost(&self, missing: &[FileHash]) {
+        for hash in missing.iter().filter(|hash| !self.files.has(**hash)) {
+            if self.is_lost(*hash).await {
+                self.files.report_damage(*hash, &"no node has it");
+            }
         }
     }
 

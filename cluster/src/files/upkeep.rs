@@ -73,10 +73,15 @@ pub(crate) async fn run(node: Arc<Node>) {
     let mut unreferenced = BTreeMap::<FileHash, Instant>::new();
     let mut seen: Option<(ScannedTables, Instant)> = None;
     let mut rest = SCAN_INTERVAL;
+    let mut members = Vec::new();
     loop {
         tokio::time::sleep(rest).await;
         let view = node.shared.view.load_full();
-        if seen.as_ref().is_some_and(|(seen, at)| seen.matches(&view) && at.elapsed() < RETRY_INTERVAL) {
+        let former = std::mem::replace(&mut members, Vec::from_iter(view.nodes.records().keys().copied()));
+        let has_lost_a_node = former.iter().any(|id| !members.contains(id));
+        let is_current =
+            seen.as_ref().is_some_and(|(seen, at)| seen.matches(&view) && at.elapsed() < RETRY_INTERVAL);
+        if is_current && !has_lost_a_node {
             continue;
         }
         seen = Some((ScannedTables::of(&view), Instant::now()));
@@ -85,6 +90,9 @@ pub(crate) async fn run(node: Arc<Node>) {
         let Some(sorted) = sort_files(&node, view).await else { continue };
         rest = SCAN_INTERVAL.max(began.elapsed() * REST_FACTOR).min(RETRY_INTERVAL);
         node.fetch_all(&sorted.missing).await;
+        if has_lost_a_node {
+            node.report_lost(&sorted.missing).await;
+        }
         for hash in &sorted.moved {
             node.remove_moved_file(*hash).await;
         }

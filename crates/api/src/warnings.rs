@@ -32,6 +32,10 @@ impl<T> Warned<T> {
         Warned { value, warnings: Vec::new() }
     }
 
+    pub(crate) fn new(value: T, warnings: Vec<String>) -> Warned<T> {
+        Warned { value, warnings }
+    }
+
     /// The result alone, for a change of fields that refer to nothing.
     pub(crate) fn into_value(self) -> T {
         self.value

@@ -17,6 +17,7 @@ use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::session::Session;
 use crate::views::{DrainView, node_name};
+use crate::warnings::Warned;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(promote), Access::OPERATOR, BodyLimit::None, ListKind::No);
@@ -119,7 +120,8 @@ async fn set_draining(
 /// Remove a node
 ///
 /// Removes the node permanently: its ID can never rejoin, its calls end and its registrations are deleted. The request
-/// fails while the node is running, or if the remaining reachable nodes would not form a quorum.
+/// fails while the node is running, or if the remaining reachable nodes would not form a quorum. The header
+/// `X-Tandem-Warning` says if no remaining node has some of the files.
 #[utoipa::path(delete, path = "/v1/cluster/nodes/{node}", tag = "cluster",
     params(("node" = String, Path, description = "The node's name or ID")),
     responses((status = 204, description = "The node is removed")))]
@@ -128,8 +130,18 @@ pub(crate) async fn remove(
     _: Exclusive,
     Path(node): Path<String>,
     WriteRequest { session, .. }: WriteRequest,
-) -> Result<NoContent, Problem> {
-    change(&api, &session, &node, "remove node", async |id| api.cluster.remove(id).await).await
+) -> Result<Warned<NoContent>, Problem> {
+    let done = change(&api, &session, &node, "remove node", async |id| api.cluster.remove(id).await).await?;
+    let lost = api.cluster.lost_files().await;
+    let warning = lost.first().map(|first| {
+        let name = tandem_state::alerts::files::name(&api.cluster.view(), *first).unwrap_or_default();
+        format!(
+            "no reachable node has {} files, such as {name}: keep the data directory of {node}, and run \
+             `tandem salvage` on it",
+            lost.len()
+        )
+    });
+    Ok(Warned::new(done, Vec::from_iter(warning)))
 }
 
 /// Requires an operator, writes the audit record, and then makes the membership change.
