@@ -317,7 +317,7 @@ pub(crate) enum Command {
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
     },
-    /// Import the CDRs and payments that the cluster lacks from a lost or diverged node's data directory
+    /// Import the CDRs, payments and audio that the cluster lacks from a lost or diverged node's data directory
     #[command(after_help = "Example, after `cluster force-quorum`:\n  tandem salvage /mnt/n1/var/lib/tandem")]
     Salvage {
         /// The data directory of a permanently stopped node, or a copy of it; it must be writable

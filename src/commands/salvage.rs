@@ -1,12 +1,13 @@
-//! `tandem salvage`: imports the CDRs and payments that exist only in one node's data directory.
+//! `tandem salvage`: imports the CDRs, payments and audio that exist only in one node's data directory.
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
 use serde_json::json;
 use tandem_api::views::nodes::survival::SurvivalView;
 use tandem_api::views::{SalvageView, StatusView};
 use tandem_cluster::{DataDirectory, KeyLocation, Salvaged, StartError, salvaged_to_text};
+use tandem_state::archive::ArchivePayload;
 
 use super::cluster::survival::PATH as SURVIVAL;
 use crate::cli::Format;
@@ -18,6 +19,8 @@ use crate::output::{escape_controls, progress, show};
 const BATCH: usize = 100;
 /// An audit record can hold a whole resource.
 const CHANGES_BATCH: usize = 10;
+/// A recording is stored when its call ends, and has the time at which it began.
+const CALL_MAX_MS: u64 = 24 * 3_600_000;
 const PATH: &str = "/v1/cluster/salvage";
 
 /// Sends the CDRs and payments of a stopped node's data directory to the cluster.
@@ -52,6 +55,11 @@ pub(super) async fn run(
             as u64,
         ..SalvageView::default()
     };
+    if status.recovery.is_some() {
+        totals.changes_left = changes_left(&client, &found).await?;
+        add_audio(&client, &found, &mut totals).await?;
+    }
+    let files = if status.recovery.is_some() { add_files(&client, &directory.path).await? } else { 0 };
     for body in requests(&found) {
         let one: SalvageView = client.post(PATH, &[], &body).await?;
         totals.imported += one.imported;
@@ -64,7 +72,6 @@ pub(super) async fn run(
     }
     release_allowances(&client, &found).await?;
     if status.recovery.is_some() {
-        totals.changes_left = changes_left(&client, &found).await?;
         let receipt = found.receipt.as_ref().map(salvaged_to_text).unwrap_or_default();
         let _: SalvageView = client.post(PATH, &[], &json!({ "cdrs": [], "receipt": receipt })).await?;
     }
@@ -74,11 +81,17 @@ pub(super) async fn run(
             "{} payments brought over, {} were known",
             totals.payments_imported, totals.payments_known
         ));
+        progress(&format!(
+            "{} recordings and messages brought over, and {files} files",
+            totals.audio_imported
+        ));
+        if !totals.changes_left.is_empty() {
+            progress(
+                "repeat those of these changes that still apply, except payments, recordings and messages",
+            );
+        }
         for change in &totals.changes_left {
-            progress(&format!(
-                "only that node has this change; repeat it, unless it is a payment:  {}",
-                escape_controls(change)
-            ));
+            progress(&format!("only that node has this audit record:  {}", escape_controls(change)));
         }
     }
     found.unfetched.iter().for_each(|what| progress(&format!("the node had yet to fetch {what}")));
@@ -93,12 +106,15 @@ pub(super) async fn run(
             "salvage another node's directory too",
         ));
     }
-    match [&totals.different, &totals.of_no_tenant, &totals.payments_left].iter().all(|list| list.is_empty())
+    match [&totals.different, &totals.of_no_tenant, &totals.payments_left, &totals.audio_left]
+        .iter()
+        .all(|list| list.is_empty())
     {
         true => Ok(()),
-        false => {
-            Err(refused("not all records could be imported", "compare the listed CDRs and payments manually"))
-        }
+        false => Err(refused(
+            "not all records could be imported",
+            "see `tandem runbook state-diverged` for each listed record",
+        )),
     }
 }
 
@@ -119,6 +135,41 @@ async fn changes_left(client: &Client, found: &Salvaged) -> anyhow::Result<Vec<S
         left.extend(one.changes_left);
         if is_last {
             return Ok(left);
+        }
+    }
+}
+
+/// Sends the recordings and messages that can be younger than the last common audit record.
+async fn add_audio(client: &Client, found: &Salvaged, totals: &mut SalvageView) -> anyhow::Result<()> {
+    let common = found.changes.get(totals.changes_left.len()).and_then(|record| match &record.payload {
+        ArchivePayload::Audit(audit) => Some(audit.at.0),
+        _ => None,
+    });
+    let since = common.unwrap_or(0).saturating_sub(CALL_MAX_MS);
+    let audio =
+        found.audio.iter().filter(|(start, _)| start.0 >= since).map(|(_, one)| salvaged_to_text(one));
+    for batch in Vec::from_iter(audio).chunks(BATCH) {
+        let one: SalvageView = client.post(PATH, &[], &json!({ "cdrs": [], "audio": batch })).await?;
+        totals.audio_imported += one.audio_imported;
+        totals.audio_left.extend(one.audio_left);
+    }
+    Ok(())
+}
+
+/// Sends the files that the cluster has lost, and returns their number.
+async fn add_files(client: &Client, data: &Path) -> anyhow::Result<usize> {
+    let mut sent = BTreeSet::new();
+    let mut count = 0;
+    loop {
+        let mut listed: SalvageView =
+            client.post(PATH, &[], &json!({ "cdrs": [], "list_lost_files": true })).await?;
+        listed.lost_files.retain(|hash| sent.insert(hash.clone()));
+        if listed.lost_files.is_empty() {
+            return Ok(count);
+        }
+        for bytes in tandem_cluster::salvage_files(data, &listed.lost_files)? {
+            let _: SalvageView = client.post_file(&format!("{PATH}/files"), &[], bytes).await?;
+            count += 1;
         }
     }
 }
@@ -170,4 +221,5 @@ fn format_totals(totals: &SalvageView) -> String {
         + &list("differs from the cluster's CDR:", &totals.different)
         + &list("belongs to a deleted tenant:", &totals.of_no_tenant)
         + &list("was not booked:", &totals.payments_left)
+        + &list("was not brought over:", &totals.audio_left)
 }

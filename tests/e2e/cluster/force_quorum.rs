@@ -254,3 +254,79 @@ fn a_backup_of_a_node_with_a_damaged_log_ends_before_the_damage() {
     .1;
     assert!(tokens.contains(r#""before""#) && !tokens.contains(r#""after""#), "{tokens}");
 }
+
+#[test]
+fn a_salvage_brings_a_recording_and_a_lost_file_but_no_recording_that_was_deleted() {
+    use crate::calls::recordings::{enable_recording, recorded, talk};
+    let demo = Demo::start();
+    let (a, b) = (demo.account(), demo.account());
+    enable_recording(&demo, &a, &json!({}));
+    let (ann, _bob) = talk(&demo, &a, &b, (1, 2));
+    let end_call = || {
+        eventually(LONG, "the call", || {
+            demo.items(1, "/v1/calls").pop().filter(|call| call["state"] == "answered")
+        });
+        std::thread::sleep(std::time::Duration::from_secs(2));
+        ann.hang_up();
+        eventually(LONG, "its end", || demo.items(1, "/v1/calls").is_empty().then_some(()));
+    };
+    end_call();
+    ann.dial(&b);
+    end_call();
+    let shared = recorded(&demo, 3, 2);
+    let id = demo.json(3, &["cluster", "status"])["cluster_id"].as_str().expect("an id").to_owned();
+    demo.kill_watchdogs(&[3]);
+    eventually(LONG, "n3 is down", || demo.member(1, 3).filter(|member| member["state"] == "down"));
+    ann.dial(&b);
+    end_call();
+    let all = recorded(&demo, 1, 3);
+    demo.kill_watchdogs(&[1, 2]);
+
+    let (code, message) = force_quorum(&demo, 3, &["n1", "n2"], &id);
+    assert_eq!(code, 0, "{message}");
+    std::fs::remove_dir_all(demo.dir.join("n3/data/files")).expect("the files");
+    demo.restart(3);
+    eventually(LONG, "n3 serves", || (demo.get(3, "/readyz").ok()?.0 == 200).then_some(()));
+    let deleted = &shared[0].0["id"];
+    let path = format!("/v1/tenants/acme/recordings/{}", deleted.as_str().expect("an id"));
+    assert_eq!(demo.request(3, "DELETE", &path, "").expect("a response").0, 204);
+    for added in
+        ["1 recordings and messages brought over", "0 recordings and messages brought over, and 0 files"]
+    {
+        let (_, out, error) = demo.cli(3, &["salvage", &demo.dir.join("n1/data").to_string_lossy()]);
+        assert!(error.contains(added), "{out}{error}");
+    }
+    let ids = |found: Vec<(serde_json::Value, _)>| {
+        Vec::from_iter(found.into_iter().map(|(one, _)| one["id"].clone()))
+    };
+    let mut expected = ids(all);
+    expected.retain(|id| id != deleted);
+    assert_eq!(ids(recorded(&demo, 3, 2)), expected);
+}
+
+#[test]
+fn the_removal_of_a_node_with_the_only_copy_of_a_file_is_alerted_until_it_is_salvaged() {
+    use crate::calls::recordings::{enable_recording, recorded, talk};
+    let demo = Demo::start();
+    let (a, b) = (demo.account(), demo.account());
+    enable_recording(&demo, &a, &json!({}));
+    let (ann, _bob) = talk(&demo, &a, &b, (1, 2));
+    std::thread::sleep(std::time::Duration::from_secs(2));
+    ann.hang_up();
+    recorded(&demo, 1, 1);
+    demo.kill_watchdogs(&[1, 2, 3]);
+    for node in [2, 3] {
+        std::fs::remove_dir_all(demo.dir.join(format!("n{node}/data/files"))).expect("the files");
+        demo.restart(node);
+    }
+    let error = eventually(LONG, "the removal", || {
+        let (code, _, error) = demo.cli(2, &["cluster", "remove", "n1"]);
+        (code == 0).then_some(error)
+    });
+    assert!(error.contains("such as recording") && error.contains("tandem salvage"), "{error}");
+    await_raised(&demo, 2, AlertKind::DataDamaged);
+    let (_, _, error) = demo.cli(2, &["salvage", &demo.dir.join("n1/data").to_string_lossy()]);
+    assert!(error.contains("and 1 files"), "{error}");
+    recorded(&demo, 3, 1);
+    await_cleared(&demo, 2, AlertKind::DataDamaged);
+}

@@ -1,5 +1,6 @@
-//! Imports the CDRs and payments that `tandem salvage` recovers from a node's data directory.
+//! Imports the CDRs, payments and audio that `tandem salvage` recovers from a node's data directory.
 
+mod audio;
 mod payments;
 
 use std::collections::BTreeMap;
@@ -27,6 +28,7 @@ const REPORTED_MAX: usize = 20;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(salvage), Access::OPERATOR, BodyLimit::Bulk, ListKind::No);
+    audio::add_to(table);
 }
 
 /// Records that were recovered from a lost or diverged node.
@@ -55,6 +57,12 @@ pub(crate) struct SalvageBody {
     /// Example: `[]`.
     #[serde(default)]
     changes: Vec<String>,
+    /// Audio. Up to 256 recordings and voicemail messages, in the same form. Send them before the CDRs. Example: `[]`.
+    #[serde(default)]
+    audio: Vec<String>,
+    /// List lost files. The response lists referenced files that no reachable node has.
+    #[serde(default)]
+    list_lost_files: bool,
     /// Receipt. Says how far the node's disk has been salvaged, which ends the alert `lost_node_served`. Only `tandem
     /// salvage` can make one. Example: `""`.
     #[serde(default)]
@@ -82,6 +90,12 @@ pub(crate) async fn salvage(
     let is_other =
         |id: TenantId| name_there(id).zip(session.view.tenant(id)).is_some_and(|(name, it)| *name != it.name);
     let mut report = SalvageView::default();
+    for change in decode("audio", &body.audio)? {
+        audio::add_if_new(&api, session, change, &mut report).await?;
+    }
+    if body.list_lost_files {
+        report.lost_files = api.cluster.lost_files().await.iter().map(ToString::to_string).collect();
+    }
     for cdr in cdrs {
         match is_other(cdr.tenant) {
             true => report.of_no_tenant.push(cdr.id),

@@ -366,4 +366,13 @@ pub struct SalvageView {
     /// except the payments that are booked. Example: `["2026-03-02T09:00:00Z put extension acme/101"]`.
     #[serde(default)]
     pub changes_left: Vec<String>,
+    /// Audio brought over. The number of recordings, voicemail messages and faxes that were added. Example: `3`.
+    #[serde(default)]
+    pub audio_imported: u64,
+    /// Audio left to staff. Those that the cluster lacks and has refused, each with the reason. Example: `[]`.
+    #[serde(default)]
+    pub audio_left: Vec<String>,
+    /// Lost files. The SHA-256 of up to 1,000 referenced files that no reachable node has. Example: `[]`.
+    #[serde(default)]
+    pub lost_files: Vec<String>,
 }
