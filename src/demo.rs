@@ -49,7 +49,7 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     let uses_examples = wanted.is_none();
     processes::ensure_none_running(&layout)?;
     layout.ports_are_free()?;
-    layout.write_configs()?;
+    layout.write_configs(!args.no_fast_detection)?;
     let carriers = sample::start_carriers(&args, &layout)?;
     let sandbox = sandbox::start(args.sandbox || !carriers.is_empty(), &layout)?;
     let mut processes = Processes::default();

@@ -36,6 +36,9 @@ pub(crate) struct DemoArgs {
     /// the sample data
     #[arg(long)]
     pub(crate) no_people: bool,
+    /// Leave `cluster.fast_detection` off in a new demo, for a machine that can stall for half a second
+    #[arg(long, env = "TANDEM_NO_FAST_DETECTION", value_parser = clap::builder::FalseyValueParser::new())]
+    pub(crate) no_fast_detection: bool,
     /// The first three octets of the nodes' loopback addresses (A.B.C.1 and up). Change it to run a second demo
     #[arg(long, value_name = "A.B.C", default_value = "127.0.0", value_parser = loopback_subnet)]
     pub(crate) subnet: String,

@@ -133,7 +133,7 @@ impl Layout {
     }
 
     /// Writes each node's configuration file, unless it exists.
-    pub(super) fn write_configs(&self) -> anyhow::Result<()> {
+    pub(super) fn write_configs(&self, has_fast_detection: bool) -> anyhow::Result<()> {
         self.ensure_same_layout()?;
         if let Some(address) = self.public {
             self.write_certificate(address)?;
@@ -141,7 +141,7 @@ impl Layout {
         for node in &self.nodes {
             let (path, shown) = (node.config(), || node.config().display().to_string());
             if !path.exists() {
-                fs::write(&path, node.config_text()).with_context(shown)?;
+                fs::write(&path, node.config_text(has_fast_detection)).with_context(shown)?;
             } else if Config::load(&path)?.api != SocketAddr::from((node.address, node.api)) {
                 let what = format!("{} was made for another address", self.dir.display());
                 return Err(refused(what, "use another --dir, or the original --public and --subnet"));
@@ -220,7 +220,8 @@ impl Node {
         format!("{}:{}-{}", self.address, self.media.0, self.media.1)
     }
 
-    fn config_text(&self) -> String {
+    fn config_text(&self, has_fast_detection: bool) -> String {
+        let fast = if has_fast_detection { "fast_detection = true\n" } else { "" };
         let Node { name, site, loopback, address, sip, api, media: (first, last), .. } = self;
         let tls = if loopback == address {
             ""
@@ -236,7 +237,7 @@ impl Node {
         let telephony = if self.is_witness() { "" } else { telephony.as_str() };
         format!(
             "[node]\nname = \"{name}\"\nsite = \"{site}\"\ndata = \"data\"\n\
-             [cluster]\nlisten = \"{loopback}:{CLUSTER}\"\n\
+             [cluster]\nlisten = \"{loopback}:{CLUSTER}\"\n{fast}\
              {telephony}[api]\nlisten = \"{address}:{api}\"\n{tls}"
         )
     }
@@ -278,11 +279,12 @@ mod tests {
             sandbox: false,
             write_sample_history: false,
             no_people: false,
+            no_fast_detection: false,
             subnet: "127.9.9".into(),
             public: None,
         };
         let layout = Layout::of(&args).unwrap();
-        layout.write_configs().unwrap();
+        layout.write_configs(true).unwrap();
         let configs: Vec<Config> =
             layout.nodes.iter().map(|node| Config::load(&node.config()).unwrap()).collect();
         assert_eq!(configs[2].api_url(), "http://127.9.9.3:8080");
@@ -305,18 +307,19 @@ mod tests {
             sandbox: false,
             write_sample_history: false,
             no_people: false,
+            no_fast_detection: false,
             subnet: "127.9.7".into(),
             public: Some(public.parse().unwrap()),
         };
         let layout = Layout::of(&args("127.9.7.99")).unwrap();
-        layout.write_configs().unwrap();
+        layout.write_configs(true).unwrap();
         let last = Config::load(&layout.nodes[2].config()).unwrap();
         assert_eq!(
             (last.api_url().as_str(), last.cluster.to_string().as_str()),
             ("https://127.9.7.99:8084", "127.9.7.3:7400")
         );
         assert_eq!((last.rtp_ports.first, last.rtp_ports.last), (26_000, 28_999));
-        let other = Layout::of(&args("127.9.7.98")).unwrap().write_configs().unwrap_err();
+        let other = Layout::of(&args("127.9.7.98")).unwrap().write_configs(true).unwrap_err();
         assert!(other.to_string().ends_with("was made for another address"), "{other}");
         let nowhere = Layout::of(&args("192.0.2.1")).unwrap().ports_are_free().unwrap_err();
         assert_eq!(nowhere.to_string(), "this machine does not have the address 192.0.2.1");
@@ -333,17 +336,18 @@ mod tests {
             sandbox: false,
             write_sample_history: false,
             no_people: false,
+            no_fast_detection: false,
             subnet: "127.9.6".into(),
             public: None,
         };
         let layout = Layout::of(&args(DemoLayout::Witness)).unwrap();
-        layout.write_configs().unwrap();
-        layout.write_configs().unwrap();
+        layout.write_configs(true).unwrap();
+        layout.write_configs(true).unwrap();
         assert_eq!(layout.full_nodes().map(|node| node.site).collect::<Vec<_>>(), ["east", "west"]);
         let text = fs::read_to_string(layout.nodes[2].config()).unwrap();
         assert!(!text.contains("[sip]") && !text.contains("[rtp]"), "{text}");
         for other in [DemoLayout::TwoPlusOne, DemoLayout::WitnessFive] {
-            let error = Layout::of(&args(other)).unwrap().write_configs().unwrap_err();
+            let error = Layout::of(&args(other)).unwrap().write_configs(true).unwrap_err();
             assert!(error.to_string().ends_with("was made for another layout"), "{error}");
         }
     }
@@ -360,6 +364,7 @@ mod tests {
             sandbox: false,
             write_sample_history: false,
             no_people: false,
+            no_fast_detection: false,
             subnet: "127.9.8".into(),
             public: None,
         };

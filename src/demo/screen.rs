@@ -127,6 +127,7 @@ mod tests {
             sandbox: false,
             write_sample_history: false,
             no_people: false,
+            no_fast_detection: false,
             subnet: "127.0.0".into(),
             public: None,
         };

@@ -157,13 +157,27 @@ impl Node {
         const CHECK: &str = "fast detection";
         (self.timing.has_fast_detection && !self.is_witness()).then(|| match self.wanted_observers() {
             Some(_) => Finding::ok(CHECK, "two other voters observe this node"),
+            None if !self.has_successor_at_site() => {
+                Finding::ok(CHECK, "it has no effect without three voters, and a second full one at this site")
+            }
             None => Finding::bad(
                 CHECK,
                 Level::Warning,
                 "it has no effect here: it needs two other voters that are up, and one of them a full node at this site",
-                "bring them back, or remove `cluster.fast_detection` on a node that is alone at its site",
+                "bring them back",
             ),
         })
+    }
+
+    /// Whether fast detection has its observers while all voters are up.
+    fn has_successor_at_site(&self) -> bool {
+        let (view, membership) = (self.shared.view.load(), self.shared.membership.load());
+        let others = Vec::from_iter(
+            membership.membership().voter_ids().map(tandem_state::NodeId).filter(|id| *id != self.id()),
+        );
+        let is_successor =
+            |other: &NodeRecord| other.site == self.record.site && other.role == tandem_state::Role::Full;
+        others.len() >= 2 && others.iter().filter_map(|id| view.nodes.records().get(id)).any(is_successor)
     }
 
     fn lease_finding(&self) -> Finding {

@@ -22,6 +22,7 @@ pub(super) fn render(plan: &Plan, path: &Path, email: Option<&str>) -> String {
         key("data", data),
         "\n[cluster]".to_owned(),
         key("listen", SocketAddr::new(plan.cluster_address, CLUSTER_PORT)),
+        "fast_detection = true".to_owned(),
     ];
     if !plan.addresses.is_empty() {
         lines.extend(sip_and_rtp(plan));
@@ -130,6 +131,7 @@ data = "/var/lib/tandem/data"
 
 [cluster]
 listen = "10.0.0.1:7400"
+fast_detection = true
 
 [sip]
 udp = ["10.0.0.1:5060", "[2001:db8::1]:5060"]

@@ -142,3 +142,15 @@ fn a_node_partitioned_from_the_leader_does_not_report_healthy_nodes_as_down() {
     );
     assert_eq!(member_status(leader)["raft"], "unreachable", "{status}");
 }
+
+#[test]
+fn a_new_demo_has_fast_detection_and_doctor_accepts_a_node_that_is_alone_at_its_site() {
+    let net = crate::support::subnet();
+    let demo = Demo::start_new_with_env(net, &vec!["TANDEM_NO_FAST_DETECTION=0".to_owned()]);
+    for (node, text) in [(1, "two other voters"), (3, "it has no effect")] {
+        eventually(SOON, text, || {
+            demo.doctor_finding(1, node, "fast detection")
+                .filter(|(level, what)| level == "ok" && what.contains(text))
+        });
+    }
+}

@@ -85,6 +85,8 @@ pub fn other_binary(program: &Path) -> EnvVars {
 pub(super) fn spawn_tandem(arguments: &[&str], settings: &EnvVars, out: Stdio, errors: Stdio) -> ChildGuard {
     let other = settings.iter().find_map(|setting| setting.strip_prefix("TANDEM_BIN="));
     let program = other.map_or_else(|| tandem().to_string_lossy().into_owned(), str::to_owned);
-    let settings: Vec<&str> = settings.iter().map(String::as_str).chain([&*program]).collect();
+    // Tests stop nodes for less than a lease, and go back to releases that refuse the key.
+    let usual = ["TANDEM_NO_FAST_DETECTION=1"].into_iter();
+    let settings: Vec<&str> = usual.chain(settings.iter().map(String::as_str)).chain([&*program]).collect();
     ChildGuard::start(Path::new("env"), &[&settings, arguments].concat(), out, errors)
 }
