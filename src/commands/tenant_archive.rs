@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::Value;
+use tandem_api::views::StatusView;
 use tandem_cluster::{
     TenantArchiveError, TenantArchiveReader, VerifiedArchive, abandon_part, export_tenant_of_backup,
     install_part,
@@ -18,6 +19,7 @@ use tandem_state::object_store::StoredObject;
 
 use super::backup::{Download, NewFile, passphrase};
 use super::backup_source::piece_beside;
+use super::confirmation::confirm;
 use super::scoped;
 use crate::client::Client;
 use crate::failure::refused;
@@ -100,6 +102,17 @@ pub(super) async fn import(
     let begun: Value = client.post_file(PARTS, &query, reader.next_part().map_err(with_hint)?).await?;
     if begun.get("stage").and_then(Value::as_str) == Some("installed") {
         return print("this archive is imported already; nothing has changed\n");
+    }
+    if replaces
+        && client.get::<StatusView>("/v1/cluster", &[]).await?.cluster_id
+            == archive.head.id.cluster.to_string()
+    {
+        let warning = "The restore deletes the recordings and voicemail since the backup that are in a bundle, as a \
+                       recording can be after an hour. `tandem tenant export` saves them first.";
+        match is_dry_run {
+            true => progress(warning),
+            false => confirm(warning, "the word \"restore\"", "restore")?,
+        }
     }
     for _ in 1..archive.parts {
         let part = if is_dry_run { reader.next_part_to_check() } else { reader.next_part().map(Some) };

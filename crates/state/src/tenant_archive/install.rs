@@ -5,14 +5,15 @@ use std::sync::Arc;
 
 use tandem_encoding::{ApplyVersion, DecodeError, Reader};
 
-use super::legacy::{corrected, has_section, resets_tenures, restore_forgets_suppliers};
+use super::legacy::{corrected, has_section, resets_tenures, restore_drops_audio, restore_forgets_suppliers};
 use super::selection::{INVENTORY, held_by, holder, open_rows, owned_rows, tables};
 use super::translation::insert_row;
 use super::{Import, ImportStage, Section, Translation};
 use crate::apply::{ApplyStep, Publication};
 use crate::commerce::NumberState;
 use crate::config::{
-    ConfigChange, Extension, Invoice, Kind, Number, Reference, Tenant, draft_change, remove_tenant_rows,
+    ConfigChange, Extension, Invoice, Kind, Number, Recording, Reference, Tenant, VoicemailMessage,
+    draft_change, remove_tenant_rows,
 };
 use crate::event::EventKind;
 use crate::ids::TenantId;
@@ -339,6 +340,9 @@ impl Installer<'_> {
                 _ => {}
             }
         }
+        if self.import.is_restore() && !restore_drops_audio(self.before) {
+            self.names.keys().for_each(|id| self.keep_audio(state, *id));
+        }
         if !resets_tenures(self.before) {
             // The put of each extension has taken it for a new one.
             for id in self.names.keys() {
@@ -347,6 +351,18 @@ impl Installer<'_> {
             self.insert_rows(state, |table| table == TENURES)?;
         }
         self.insert_rows(state, |table| LATE_TABLES.contains(&table))
+    }
+
+    /// Keeps the replaced copy's recordings and messages that are in no bundle, unless their mailbox is gone.
+    fn keep_audio(&self, state: &mut State, tenant: TenantId) {
+        for one in self.before.all_of::<Recording>(tenant) {
+            Any::Recording(Arc::new(one.clone())).force_into(&mut state.common, tenant);
+        }
+        for one in self.before.all_of::<VoicemailMessage>(tenant) {
+            if state.mailbox(tenant, &one.extension).is_some() {
+                Any::VoicemailMessage(Arc::new(one.clone())).force_into(&mut state.common, tenant);
+            }
+        }
     }
 
     /// The removal of a staged copy has taken its DIDs out of the inventory, but a restored one is still rented.

@@ -14,6 +14,8 @@ crate::before_version! { 7:
     pub(super) fn resets_tenures;
     /// A restore that replaces a tenant loses the inventory's rows of its DIDs, unless they are in a range.
     pub(super) fn restore_forgets_suppliers;
+    /// A restore that replaces a tenant deletes all audio that is younger than the backup.
+    pub(super) fn restore_drops_audio;
 }
 
 /// Whether the active version has a section for this table.

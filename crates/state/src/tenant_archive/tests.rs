@@ -293,6 +293,28 @@ fn a_restore_keeps_the_registrations_whose_password_it_does_not_change() {
 }
 
 #[test]
+fn a_restore_keeps_later_voicemail_and_recordings() {
+    let kept = |version| {
+        let mut cluster = Cluster::with_acme(1);
+        cluster.state = cluster.state.clone().at_version(version);
+        let (backup, tenant) = (cluster.export(cluster.id, true), TenantId(1));
+        cluster.change(vec![put_extension("acme", "103")]);
+        for mailbox in ["101", "103"] {
+            let message =
+                VoicemailMessage { id: mailbox.into(), extension: mailbox.into(), ..Default::default() };
+            cluster.state.common.put_resource(tenant, message);
+        }
+        cluster.state.common.put_resource(tenant, Recording { id: "a".into(), ..Recording::default() });
+        cluster.state.common.put_resource(tenant, Tenant { staged: Some(true), ..paying("acme", "") });
+        cluster.import(&backup);
+        let config = cluster.state.config();
+        Vec::from_iter(config.messages.keys().chain(config.recordings.keys()).map(|row| row.1.clone()))
+    };
+    assert_eq!(kept(7), ["101", "a"]);
+    assert_eq!(kept(6), [""; 0]);
+}
+
+#[test]
 fn a_restore_keeps_emergency_callbacks_and_the_history_of_alerts() {
     use crate::alerts::log::{AlertAction, AlertRecord};
     let mut cluster = Cluster::with_acme(1);
