@@ -72,7 +72,7 @@ impl Service {
         Service::with_reach(Reach::Everything, cluster, job)
     }
 
-    /// A job that changes only this cluster.
+    /// A job that changes only this cluster, or only a bucket that is not read-only.
     fn inside<J: Job>(cluster: &Cluster, job: J) -> Service {
         Service::with_reach(Reach::Nothing, cluster, job)
     }
@@ -114,7 +114,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, bundles::Bundling::new(egress)),
         Service::of(cluster, object_stores::Backups::new(egress)),
         Service::of(cluster, object_stores::BackupChecks::new(egress)),
-        Service::of(cluster, object_stores::FileChecks::new(egress)),
+        Service::inside(cluster, object_stores::FileChecks::new(egress)),
         Service::inside(cluster, invoices::Invoicing(cluster.clone())),
         Service::inside(cluster, invoice_backfill::Backfilling::new(cluster)),
         Service::inside(cluster, periods::Periods(cluster.clone())),

@@ -218,6 +218,11 @@ fn a_moved_file_that_has_left_its_bucket_is_alerted_until_it_is_deleted() {
     s3.request("DELETE", &format!("/live/files/{}", s3.names("files")[0]), "")
         .expect("the object is deleted");
     assert_eq!(await_raised(&demo, 2, AlertKind::DataDamaged)["subject"], "s3");
+    call(&demo, 1, "PUT", STORE, &s3.store(json!({"read_only": true})));
+    eventually(std::time::Duration::from_secs(60), "the alert stays, as a warning", || {
+        (await_raised(&demo, 2, AlertKind::DataDamaged)["severity"] == "warning").then_some(())
+    });
+    call(&demo, 1, "PUT", STORE, &s3.store(json!({})));
     trash::purge(&demo, &message.path);
     await_cleared(&demo, 2, AlertKind::DataDamaged);
 }

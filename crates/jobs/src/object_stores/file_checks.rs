@@ -50,8 +50,7 @@ impl Job for FileChecks {
         let view = self.egress.cluster().view();
         let has_files =
             |name: &str| view.object_stores.store_contents(name).is_some_and(|known| known.files > 0);
-        // Another cluster may be deleting the files of a read-only store.
-        let stores = view.all_of::<ObjectStore>(TenantId::PROVIDER).filter(|store| !store.read_only);
+        let stores = view.all_of::<ObjectStore>(TenantId::PROVIDER);
         stores.map(|store| store.name.clone()).filter(|name| has_files(name)).collect()
     }
 
@@ -78,6 +77,13 @@ impl Job for FileChecks {
         stores.retain(|name, _| keys.contains(name));
         let alerts = stores.iter().filter(|(_, checked)| !checked.missing.is_empty()).map(|(name, checked)| {
             let count: usize = checked.missing.values().sum();
+            if self.egress.cluster().view().object_store(name).is_some_and(|store| store.read_only) {
+                let message = format!(
+                    "The read-only object store {name} lacks at least {count} recordings, messages or faxes. The \
+                     bucket has lost them, or its own cluster has deleted them since the backup."
+                );
+                return Alert::warning(AlertKind::DataDamaged, name, message);
+            }
             let message = format!(
                 "Object store {name} lacks at least {count} recordings, messages or faxes, of which it had the only \
                  copy. Check the bucket's lifecycle rules, and restore the objects from its versions."
@@ -148,6 +154,14 @@ impl FileChecks {
             }
         };
         missing.retain(|file| key_of(*file).is_some_and(|key| !listed.contains(&key)) && stays(*file));
+        if store.read_only {
+            // A download also finds a file that the bucket's own cluster has put into a bundle since.
+            let mut unreadable = 0;
+            for file in missing.into_iter().take(REPAIRS_MAX) {
+                unreadable += usize::from(!matches!(cluster.file(file).await, Ok(Some(_))));
+            }
+            return Ok((listed.len(), unreadable));
+        }
         let mut repaired = 0;
         for file in missing.iter().copied().take(REPAIRS_MAX) {
             let (Some(key), Ok(Some(bytes))) = (key_of(file), cluster.file(file).await) else { continue };
