@@ -230,6 +230,8 @@ fn a_tenant_moves_and_returns_while_its_phones_and_its_carrier_keep_their_addres
 
     let file = format!("/provision/{}/02a1b2c3d4e5.cfg", "s".repeat(32));
     assert_eq!([old, new].map(|demo| demo.get(1, &file).expect("the node answers").0), [307, 200]);
+    let book = format!("/provision/{}/02a1b2c3d4e5/phonebook.xml", "s".repeat(32));
+    assert_eq!([old, new].map(|demo| demo.get(1, &book).expect("the node answers").0), [307, 200]);
 
     let (code, text) = provider.run_move(1);
     assert_eq!(code, 0, "{text}");

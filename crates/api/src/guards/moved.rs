@@ -12,8 +12,16 @@ use crate::session::Session;
 pub(crate) fn check(Session { identity, view, .. }: &Session, method: &Method) -> Result<(), Problem> {
     let is_allowed =
         identity.role == UserRole::Operator || (method.is_safe() && !view.has_moved(identity.owner));
-    let own = view.tenant(identity.owner).filter(|_| !is_allowed);
-    match own.and_then(|own| view.moves.refusal_for(own)) {
+    if is_allowed { Ok(()) } else { refuse_if_leaving(view, identity.owner) }
+}
+
+/// Fails with 409 if the tenant has moved. For a link, which has no session.
+pub(crate) fn check_link(view: &State, tenant: TenantId) -> Result<(), Problem> {
+    if view.has_moved(tenant) { refuse_if_leaving(view, tenant) } else { Ok(()) }
+}
+
+fn refuse_if_leaving(view: &State, tenant: TenantId) -> Result<(), Problem> {
+    match view.tenant(tenant).and_then(|own| view.moves.refusal_for(own)) {
         Some(refusal) => Err(Problem::new(ErrorCode::TenantMoved, Problem::from(refusal).detail)),
         None => Ok(()),
     }

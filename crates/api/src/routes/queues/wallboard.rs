@@ -166,6 +166,7 @@ async fn display(
     });
     let (tenant, link) =
         found.ok_or_else(|| Problem::not_found("this link has been revoked, or is incomplete"))?;
+    crate::guards::moved::check_link(&view, tenant)?;
     board(&view, tenant, link.name.clone(), &link.queues)
 }
 

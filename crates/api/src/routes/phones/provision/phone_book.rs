@@ -91,6 +91,12 @@ pub(crate) async fn download(
         view = api.consistent_view().await?;
     }
     let (owner, device) = authenticate(&view, &mac, &secret).map_err(refused)?;
+    let query = page.map(|page| format!("?page={page}")).unwrap_or_default();
+    if let Some(redirect) =
+        crate::guards::moved::redirect(&view, owner, &format!("/provision/{secret}/{mac}/{file}{query}"))
+    {
+        return Ok(redirect);
+    }
     let template = Template::named(&device.vendor, FILE).ok_or_else(|| refused("unknown_phone"))?;
     let url = format!("{}{mac}/{FILE}", permanent_url(&view, device, client).ok_or_else(Problem::internal)?);
     let text = blocking(move || render(template, &entries(&view, owner), url, page)).await??;
