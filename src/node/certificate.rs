@@ -61,8 +61,8 @@ struct Loader {
     slot: Slot,
 }
 
-/// Loads the certificates and starts reloading them. If a new one is invalid, the node logs an error and keeps the old
-/// one.
+/// Loads the certificates and starts reloading them. If a new one is invalid, the node raises an alert and keeps the
+/// old one.
 pub(super) fn reloadable(
     config: &Config,
     cluster: &Cluster,
@@ -97,29 +97,50 @@ impl Loader {
     /// Puts a renewed certificate into use.
     async fn reload(self, mut used: RawCertificate) {
         let (setting, _) = self.settings();
-        let mut expires_s = expiry_s(&used);
+        let (mut expires_s, mut failures) = (expiry_s(&used), 0);
         loop {
             self.check_expiry(expires_s);
             tokio::time::sleep(RELOAD_INTERVAL).await;
-            let now = match self.read() {
-                Ok(now) if now != used => now,
-                Ok(_) => continue,
-                Err(error) => {
-                    tracing::warn!(error = format!("{error:#}"), "cannot reload the certificate");
-                    continue;
-                }
-            };
-            used = now.clone();
-            match self.install(now) {
-                Ok(()) => {
-                    expires_s = expiry_s(&used);
+            let now = self.read();
+            if now.as_ref().is_ok_and(|now| *now == used) {
+                failures = 0;
+                self.report_unusable(None);
+                continue;
+            }
+            match now
+                .and_then(|now| self.install(now.clone()).map(|()| now).map_err(anyhow::Error::from_boxed))
+            {
+                Ok(now) => {
+                    (expires_s, used, failures) = (expiry_s(&now), now, 0);
+                    self.report_unusable(None);
                     tracing::info!(setting, "reloaded the TLS certificate");
                 }
+                // A renewal writes the two files one after the other.
+                Err(_) if failures == 0 => failures += 1,
                 Err(error) => {
-                    tracing::error!(%error, "the new certificate is invalid: keeping the previous one")
+                    if failures == 1 {
+                        tracing::warn!(
+                            error = format!("{error:#}"),
+                            "the new certificate is invalid: keeping the previous one"
+                        );
+                    }
+                    failures = 2;
+                    self.report_unusable(Some(error));
                 }
             }
         }
+    }
+
+    fn report_unusable(&self, error: Option<anyhow::Error>) {
+        let ((setting, key), node) = (self.settings(), self.cluster.node_name());
+        let alert = error.map(|error| {
+            let message = format!(
+                "Node {node} cannot use the files of {setting} and {key}: {error:#}. It keeps its previous \
+                 certificate, but it would not start again."
+            );
+            Alert::critical(AlertKind::CertificateExpiring, &format!("{node} {key}"), message)
+        });
+        self.cluster.alert_board().set(key, alert);
     }
 
     fn check_expiry(&self, expires_s: Option<u64>) {

@@ -147,6 +147,11 @@ fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile(
         presented_names(secure(&demo, 1))?.contains("sip.second.example").then_some(())
     });
     await_cleared(&demo, 2, AlertKind::CertificateExpiring);
+    std::fs::write(folder.join("key.pem"), "no key").expect("the file");
+    let alert = await_raised(&demo, 2, AlertKind::CertificateExpiring);
+    assert!(alert["message"].as_str().is_some_and(|text| text.contains("would not start again")), "{alert}");
+    certificate_for_days(&folder, "sip.second.example", demo.sip(1), "90");
+    await_cleared(&demo, 2, AlertKind::CertificateExpiring);
     for (phone, remote_tone) in [(&caller, high), (&callee, low)] {
         let heard = eventually(Duration::from_secs(20), "three seconds of audio", || {
             phone.received_audio().filter(|heard| heard.seconds_of_audio() > 3.0)
