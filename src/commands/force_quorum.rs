@@ -108,6 +108,9 @@ fn with_hint(error: ForceQuorumError) -> anyhow::Error {
         ForceQuorumError::Directory(StartError::StorageKey(_)) => {
             "put the key in place, or set node.storage_key"
         }
+        ForceQuorumError::Directory(StartError::Removed(_)) => {
+            "if no member is left, `tandem backup FILE --config CONFIG` and `tandem restore` save what this node has"
+        }
         ForceQuorumError::Directory(_) => "the node must be stopped, and its data directory intact",
         ForceQuorumError::FailedEntry(_) => "refuse that entry first: see `tandem runbook apply-failed`",
         ForceQuorumError::MissingHistory(_) => {
