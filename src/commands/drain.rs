@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use tandem_api::views::{DrainView, MemberView, StatusView};
 
+use super::confirmation::confirm;
 use crate::cli::Format;
 use crate::client::{Client, segment};
 use crate::failure::refused;
@@ -25,12 +26,27 @@ pub(super) async fn drain(
 ) -> anyhow::Result<()> {
     // Without a name, trying the next URL would drain a second node while the first is down.
     let target = if node.is_none() { client.at_first_url() } else { client.clone() };
+    let before: StatusView = target.get_status("/v1/cluster").await?;
+    if let [last] = Vec::from_iter(before.nodes.iter().filter(|one| takes_work(one)))[..]
+        && node.as_ref().is_none_or(|node| [&last.name, &last.id].contains(&node))
+    {
+        let warning =
+            format!("Only {} takes calls now. Without it, all but emergency calls fail.", last.name);
+        confirm(&warning, "its name", &last.name)?;
+    }
     let drained = post_node_action(&target, node, &format!("drain?reason={}", segment(reason))).await?;
     let deadline = Instant::now() + wait;
     let mut reported = None;
     loop {
         let status: StatusView = client.get("/v1/cluster", &[]).await?;
         let left = status.nodes.iter().find(|node| node.name == drained.node).map_or(0, |node| node.calls);
+        if reported.is_none()
+            && !status.nodes.iter().any(|node| takes_work(node) && node.name != drained.node)
+        {
+            progress(
+                "no node takes calls and registrations now; to return one to service: `tandem node undrain NAME`",
+            );
+        }
         if left == 0 {
             let has_no_reason = |node: &MemberView| node.name == drained.node && node.drain_reason.is_empty();
             if !reason.trim().is_empty() && status.nodes.iter().any(has_no_reason) {
@@ -38,11 +54,6 @@ pub(super) async fn drain(
             }
             if status.nodes.iter().any(|node| node.name == drained.node && node.state == "down") {
                 progress(&format!("{} is down, and its next start ends the drain", drained.node));
-            }
-            if !status.nodes.iter().any(takes_work) {
-                progress(
-                    "no node takes calls and registrations now; to return one to service: `tandem node undrain NAME`",
-                );
             }
             return show(format, &drained, |view| format!("{} has no calls and takes no work\n", view.node));
         }
