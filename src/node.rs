@@ -92,6 +92,7 @@ const BUCKETS_S: [f64; 13] = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1
 async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let incidents = logs::incidents::collect();
     let mut signals = Signals::listen()?;
+    signals::ignore_reloads()?;
     let prometheus = PrometheusBuilder::new()
         .set_buckets_for_metric(Matcher::Suffix("_seconds".to_owned()), &BUCKETS_S)
         .context("metrics")?;

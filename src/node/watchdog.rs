@@ -56,6 +56,7 @@ pub(super) fn run(path: &Path, log_json: bool) -> anyhow::Result<()> {
 
 async fn supervise(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus> {
     let (mut signals, mut incidents) = (Signals::listen()?, logs::incidents::collect());
+    super::signals::ignore_reloads()?;
     let (own_end, worker_end) = UnixDatagram::pair().context("a socket to the worker")?;
     own_end.set_nonblocking(true)?;
     // Tokio's `try_send` would refuse a line that is logged before its first poll of the socket.

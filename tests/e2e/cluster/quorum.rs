@@ -154,3 +154,19 @@ fn a_new_demo_has_fast_detection_and_doctor_accepts_a_node_that_is_alone_at_its_
         });
     }
 }
+
+#[test]
+fn a_node_ignores_the_signals_of_reload_hooks() {
+    let demo = Demo::start();
+    let worker = demo.pid(1);
+    let status = std::fs::read_to_string(format!("/proc/{worker}/status")).unwrap();
+    let watchdog = status.lines().find_map(|line| line.strip_prefix("PPid:")).unwrap().trim();
+    for signal in ["-HUP", "-USR1", "-USR2"] {
+        demo.signal(1, signal);
+        assert!(std::process::Command::new("kill").args([signal, watchdog]).status().unwrap().success());
+    }
+    eventually(SOON, "both log each signal", || {
+        (demo.logs().matches("ignoring a signal").count() == 6).then_some(())
+    });
+    assert_eq!((demo.pid(1), demo.get(1, "/readyz").unwrap().0), (worker, 200));
+}
