@@ -23,21 +23,21 @@ pub(crate) fn check_own(node: &Node) {
     let forks = doctor::forks(node.identity.generation, node.identity.fork, &node.other_forks());
     let alerts = [
         disk_space(node),
-        from_finding(AlertKind::CertificateExpiring, name, "its cluster certificate is ", certificate),
+        from_finding(AlertKind::CertificateExpiring, name, certificate),
         books(name, &node.reconciliation),
-        forks.and_then(|finding| from_finding(AlertKind::ClusterForked, name, "", finding)),
+        forks.and_then(|finding| from_finding(AlertKind::ClusterForked, name, finding)),
     ];
     node.shared.alerts.set("own checks", alerts.into_iter().flatten().chain(feeds(node)));
 }
 
-fn from_finding(kind: AlertKind, node: &str, about: &str, finding: Finding) -> Option<Alert> {
-    let alert = Alert::warning(kind, node, format!("Node {node}: {about}{}.", finding.what));
+fn from_finding(kind: AlertKind, node: &str, finding: Finding) -> Option<Alert> {
+    let alert = Alert::warning(kind, node, format!("Node {node}: {}.", finding.what));
     (finding.level != Level::Ok).then(|| alert.critical_if(finding.level == Level::Failure))
 }
 
 pub(crate) fn books(node: &str, result: &ReconciliationResult) -> Option<Alert> {
     let difference = Some(result.finding()).filter(|finding| finding.level == Level::Failure)?;
-    from_finding(AlertKind::BooksDiffer, node, "", difference)
+    from_finding(AlertKind::BooksDiffer, node, difference)
 }
 
 fn disk_space(node: &Node) -> Option<Alert> {

@@ -436,6 +436,15 @@ fn emergency_calls(view: &State) -> Finding {
 
 /// The certificate is renewed automatically when a third of its lifetime, 30 days, is left.
 pub(crate) fn certificate(until_s: u64, now_s: u64) -> Finding {
+    if let Some(ago_s) = now_s.checked_sub(until_s) {
+        let what = format!(
+            "the cluster certificate, for traffic between nodes, expired {} days ago",
+            ago_s / 86_400
+        );
+        let todo = "check the clock; then restart a full node, but remove a witness and join it again: see `tandem \
+                    runbook certificate-expiring`";
+        return Finding::bad("certificate", Level::Failure, what, todo);
+    }
     let days = until_s.saturating_sub(now_s) / 86_400;
     let what = format!("the cluster certificate, for traffic between nodes, is valid for {days} more days");
     let todo = "automatic renewal failed: see the node's log; a witness needs a reachable full node";
@@ -529,6 +538,7 @@ mod tests {
             [Level::Ok, Level::Warning, Level::Failure]
         );
         assert_eq!(certificate(5, 1_000).level, Level::Failure);
+        assert!(certificate(day, 311 * day).what.ends_with("expired 310 days ago"));
     }
 
     #[test]

@@ -162,7 +162,7 @@ pub(crate) fn explain(error: &io::Error) -> String {
             "its certificate was issued by the CA of another cluster, or by one that was replaced"
         }
         Error::InvalidCertificate(Invalid::Expired | Invalid::ExpiredContext { .. }) => {
-            "its certificate has expired, or this machine's clock is wrong"
+            "its certificate has expired, or this machine's clock is wrong; a witness must then join again"
         }
         Error::InvalidCertificate(Invalid::NotValidYet | Invalid::NotValidYetContext { .. }) => {
             "its certificate is not valid yet: this machine's clock is behind"
