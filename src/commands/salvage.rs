@@ -1,14 +1,16 @@
 //! `tandem salvage`: imports the CDRs, payments and audio that exist only in one node's data directory.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+mod audio;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use serde_json::json;
 use tandem_api::views::nodes::survival::SurvivalView;
 use tandem_api::views::{SalvageView, StatusView};
 use tandem_cluster::{DataDirectory, KeyLocation, Salvaged, StartError, salvaged_to_text};
-use tandem_state::archive::ArchivePayload;
 
+use self::audio::SPOOL;
 use super::cluster::survival::PATH as SURVIVAL;
 use crate::cli::Format;
 use crate::client::Client;
@@ -19,8 +21,6 @@ use crate::output::{escape_controls, progress, show};
 const BATCH: usize = 100;
 /// An audit record can hold a whole resource.
 const CHANGES_BATCH: usize = 10;
-/// A recording is stored when its call ends, and has the time at which it began.
-const CALL_MAX_MS: u64 = 24 * 3_600_000;
 const PATH: &str = "/v1/cluster/salvage";
 
 /// Sends the CDRs and payments of a stopped node's data directory to the cluster.
@@ -55,11 +55,11 @@ pub(super) async fn run(
             as u64,
         ..SalvageView::default()
     };
+    let mut files = audio::Files::default();
     if status.recovery.is_some() {
         totals.changes_left = changes_left(&client, &found).await?;
-        add_audio(&client, &found, &mut totals).await?;
+        files = audio::bring(&client, &directory.path, &found, &mut totals).await?;
     }
-    let files = if status.recovery.is_some() { add_files(&client, &directory.path).await? } else { 0 };
     for body in requests(&found) {
         let one: SalvageView = client.post(PATH, &[], &body).await?;
         totals.imported += one.imported;
@@ -71,7 +71,8 @@ pub(super) async fn run(
         totals.payments_left.extend(one.payments_left);
     }
     release_allowances(&client, &found).await?;
-    if status.recovery.is_some() {
+    // A receipt covers the other nodes of the generation too, one of which may have those files.
+    if status.recovery.is_some() && files.lacking == 0 {
         let receipt = found.receipt.as_ref().map(salvaged_to_text).unwrap_or_default();
         let _: SalvageView = client.post(PATH, &[], &json!({ "cdrs": [], "receipt": receipt })).await?;
     }
@@ -82,8 +83,8 @@ pub(super) async fn run(
             totals.payments_imported, totals.payments_known
         ));
         progress(&format!(
-            "{} recordings and messages brought over, and {files} files",
-            totals.audio_imported
+            "{} recordings and messages brought over, and {} files",
+            totals.audio_imported, files.sent
         ));
         if !totals.changes_left.is_empty() {
             progress(
@@ -96,6 +97,16 @@ pub(super) async fn run(
     }
     found.unfetched.iter().for_each(|what| progress(&format!("the node had yet to fetch {what}")));
     found.damaged.iter().for_each(|what| progress(&format!("cannot read {what}")));
+    if files.unfinished > 0 {
+        progress(&format!(
+            "{} recordings or messages were unfinished, and stay in the folder {SPOOL}",
+            files.unfinished
+        ));
+    }
+    if files.lacking > 0 {
+        let what = format!("this directory lacks the files of {} recordings or messages", files.lacking);
+        return Err(refused(what, "the rest was salvaged; salvage the directory of a full node too"));
+    }
     if let Some(why) = found.key_error {
         let hint = "only archived records were read, so the node's last ones may be missing: repeat with --storage-key";
         return Err(refused(why, hint));
@@ -135,41 +146,6 @@ async fn changes_left(client: &Client, found: &Salvaged) -> anyhow::Result<Vec<S
         left.extend(one.changes_left);
         if is_last {
             return Ok(left);
-        }
-    }
-}
-
-/// Sends the recordings and messages that can be younger than the last common audit record.
-async fn add_audio(client: &Client, found: &Salvaged, totals: &mut SalvageView) -> anyhow::Result<()> {
-    let common = found.changes.get(totals.changes_left.len()).and_then(|record| match &record.payload {
-        ArchivePayload::Audit(audit) => Some(audit.at.0),
-        _ => None,
-    });
-    let since = common.unwrap_or(0).saturating_sub(CALL_MAX_MS);
-    let audio =
-        found.audio.iter().filter(|(start, _)| start.0 >= since).map(|(_, one)| salvaged_to_text(one));
-    for batch in Vec::from_iter(audio).chunks(BATCH) {
-        let one: SalvageView = client.post(PATH, &[], &json!({ "cdrs": [], "audio": batch })).await?;
-        totals.audio_imported += one.audio_imported;
-        totals.audio_left.extend(one.audio_left);
-    }
-    Ok(())
-}
-
-/// Sends the files that the cluster has lost, and returns their number.
-async fn add_files(client: &Client, data: &Path) -> anyhow::Result<usize> {
-    let mut sent = BTreeSet::new();
-    let mut count = 0;
-    loop {
-        let mut listed: SalvageView =
-            client.post(PATH, &[], &json!({ "cdrs": [], "list_lost_files": true })).await?;
-        listed.lost_files.retain(|hash| sent.insert(hash.clone()));
-        if listed.lost_files.is_empty() {
-            return Ok(count);
-        }
-        for bytes in tandem_cluster::salvage_files(data, &listed.lost_files)? {
-            let _: SalvageView = client.post_file(&format!("{PATH}/files"), &[], bytes).await?;
-            count += 1;
         }
     }
 }

@@ -14,7 +14,7 @@ use tandem_state::billing::EntryKind;
 use tandem_state::calls::refused_cdr;
 use tandem_state::config::{ConfigChange, Recording, VoicemailMessage};
 use tandem_state::survival::EndedCall;
-use tandem_state::{Cdr, ClusterId, ClusterTime, LedgerEntry, NodeId, State, TenantId};
+use tandem_state::{Cdr, ClusterId, ClusterTime, FileHash, LedgerEntry, NodeId, State, TenantId};
 
 use super::offline::{OfflineNode, open_archive};
 use crate::cluster::StartError;
@@ -44,8 +44,8 @@ pub struct Salvaged {
     pub journal: Vec<EndedCall>,
     /// Its ledger entries that no CDR or invoice brings back, with their log positions, oldest first.
     pub payments: Vec<(u64, LedgerEntry)>,
-    /// The recordings and messages in its state, each with its start.
-    pub audio: Vec<(ClusterTime, ConfigChange)>,
+    /// The recordings and messages in its state.
+    pub audio: Vec<SalvagedAudio>,
     /// Its latest audit records, newest first.
     pub changes: VecDeque<ArchiveRecord>,
     /// The names of its tenants. Two histories can give one ID to different tenants.
@@ -58,6 +58,14 @@ pub struct Salvaged {
     pub damaged: Vec<String>,
     /// `None` unless all that the node had was read.
     pub receipt: Option<SalvageReceipt>,
+}
+
+/// A recording or a voicemail message.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SalvagedAudio {
+    pub start: ClusterTime,
+    pub file: FileHash,
+    pub row: ConfigChange,
 }
 
 /// Tells the cluster how far a node's disk has been salvaged.
@@ -193,16 +201,18 @@ impl Salvaged {
     }
 }
 
-fn audio_of(state: &State) -> Vec<(ClusterTime, ConfigChange)> {
+fn audio_of(state: &State) -> Vec<SalvagedAudio> {
     let (config, name) = (state.config(), |tenant: &TenantId| state.tenant_name(*tenant));
-    let recordings = config
-        .recordings
-        .iter()
-        .map(|((of, _), one)| (one.start, ConfigChange::put(name(of), Recording::clone(one))));
-    let messages = config
-        .messages
-        .iter()
-        .map(|((of, _), one)| (one.time, ConfigChange::put(name(of), VoicemailMessage::clone(one))));
+    let recordings = config.recordings.iter().map(|((of, _), one)| SalvagedAudio {
+        start: one.start,
+        file: one.sound,
+        row: ConfigChange::put(name(of), Recording::clone(one)),
+    });
+    let messages = config.messages.iter().map(|((of, _), one)| SalvagedAudio {
+        start: one.time,
+        file: one.sound,
+        row: ConfigChange::put(name(of), VoicemailMessage::clone(one)),
+    });
     recordings.chain(messages).collect()
 }
 

@@ -290,9 +290,16 @@ fn a_salvage_brings_a_recording_and_a_lost_file_but_no_recording_that_was_delete
     let deleted = &shared[0].0["id"];
     let path = format!("/v1/tenants/acme/recordings/{}", deleted.as_str().expect("an id"));
     assert_eq!(demo.request(3, "DELETE", &path, "").expect("a response").0, 204);
-    for added in
-        ["1 recordings and messages brought over", "0 recordings and messages brought over, and 0 files"]
-    {
+    // As a witness, n2 would have the rows without their files.
+    std::fs::remove_dir_all(demo.dir.join("n2/data/files")).expect("the files");
+    let (code, _, error) = demo.cli(3, &["salvage", &demo.dir.join("n2/data").to_string_lossy()]);
+    assert!(
+        code == 1
+            && error.contains("1 recordings and messages brought over")
+            && error.contains("lacks the files of 2"),
+        "{error}"
+    );
+    for added in ["0 recordings and messages brought over", "and 0 files"] {
         let (_, out, error) = demo.cli(3, &["salvage", &demo.dir.join("n1/data").to_string_lossy()]);
         assert!(error.contains(added), "{out}{error}");
     }

@@ -1,0 +1,67 @@
+//! Sends a stopped node's recordings and messages, and the files that the cluster has lost.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use serde_json::json;
+use tandem_api::views::SalvageView;
+use tandem_cluster::{Salvaged, salvaged_to_text};
+use tandem_state::archive::ArchivePayload;
+
+use super::{BATCH, PATH};
+use crate::client::Client;
+
+/// The folder of the recordings in progress.
+pub(super) const SPOOL: &str = "recordings";
+/// A recording is stored when its call ends, and has the time at which it began.
+const CALL_MAX_MS: u64 = 24 * 3_600_000;
+
+#[derive(Default)]
+pub(super) struct Files {
+    pub(super) sent: usize,
+    /// The node's recent recordings and messages of which neither it nor the cluster has the file.
+    pub(super) lacking: usize,
+    pub(super) unfinished: usize,
+}
+
+/// Only audio that can be younger than the last common audit record is sent, so `totals` must have the changes.
+pub(super) async fn bring(
+    client: &Client,
+    data: &Path,
+    found: &Salvaged,
+    totals: &mut SalvageView,
+) -> anyhow::Result<Files> {
+    let common = found.changes.get(totals.changes_left.len()).and_then(|record| match &record.payload {
+        ArchivePayload::Audit(audit) => Some(audit.at.0),
+        _ => None,
+    });
+    let since = common.unwrap_or(0).saturating_sub(CALL_MAX_MS);
+    let recent = Vec::from_iter(found.audio.iter().filter(|one| one.start.0 >= since));
+    for batch in recent.chunks(BATCH) {
+        let audio = Vec::from_iter(batch.iter().map(|one| salvaged_to_text(&one.row)));
+        let one: SalvageView = client.post(PATH, &[], &json!({ "cdrs": [], "audio": audio })).await?;
+        totals.audio_imported += one.audio_imported;
+        totals.audio_left.extend(one.audio_left);
+    }
+    let (sent, lost) = send_lost_files(client, data).await?;
+    let lacking = recent.iter().filter(|one| lost.contains(&one.file.to_string())).count();
+    Ok(Files { sent, lacking, unfinished: std::fs::read_dir(data.join(SPOOL)).map_or(0, Iterator::count) })
+}
+
+/// Returns their number, and the files that the cluster still lacks.
+async fn send_lost_files(client: &Client, data: &Path) -> anyhow::Result<(usize, BTreeSet<String>)> {
+    let (mut tried, mut sent) = (BTreeSet::new(), 0);
+    loop {
+        let listed: SalvageView =
+            client.post(PATH, &[], &json!({ "cdrs": [], "list_lost_files": true })).await?;
+        let new =
+            Vec::from_iter(listed.lost_files.iter().filter(|hash| tried.insert((*hash).clone())).cloned());
+        if new.is_empty() {
+            return Ok((sent, BTreeSet::from_iter(listed.lost_files)));
+        }
+        for bytes in tandem_cluster::salvage_files(data, &new)? {
+            let _: SalvageView = client.post_file(&format!("{PATH}/files"), &[], bytes).await?;
+            sent += 1;
+        }
+    }
+}
