@@ -78,7 +78,9 @@ pub(crate) async fn run(node: Arc<Node>) {
         tokio::time::sleep(rest).await;
         let view = node.shared.view.load_full();
         let former = std::mem::replace(&mut members, Vec::from_iter(view.nodes.records().keys().copied()));
-        let has_lost_a_node = former.iter().any(|id| !members.contains(id));
+        // A restore has removed the other nodes before the start.
+        let has_lost_a_node =
+            former.iter().any(|id| !members.contains(id)) || (former.is_empty() && members == [node.id()]);
         let is_current =
             seen.as_ref().is_some_and(|(seen, at)| seen.matches(&view) && at.elapsed() < RETRY_INTERVAL);
         if is_current && !has_lost_a_node {

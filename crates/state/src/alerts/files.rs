@@ -3,7 +3,7 @@
 use crate::ids::FileHash;
 use crate::tables::State;
 
-/// The first resource that refers to the file, in words.
+/// The first resource that refers to the file, and the number of the others, in words.
 pub fn name(state: &State, hash: FileHash) -> Option<String> {
     let config = state.config();
     let objects = config.objects.iter().filter(|(_, one)| one.hash == hash);
@@ -26,14 +26,18 @@ pub fn name(state: &State, hash: FileHash) -> Option<String> {
     let transcripts = state.speech.transcripts().values().filter(|one| one.file == Some(hash));
     let ports =
         state.commerce.ports().values().filter(|one| one.documents.iter().any(|own| own.file == hash));
-    of_tenants
+    let mut names = of_tenants
         .map(|(tenant, what)| format!("{what} of {}", state.tenant_name(tenant)))
         .chain(prompts.map(|((_, name), _)| format!("system prompt {name}")))
         .chain(decks.map(|one| format!("rate deck {}", one.deck)))
         .chain(invoices.map(|one| format!("invoice {}", one.number)))
         .chain(transcripts.map(|_| "a transcript".to_owned()))
-        .chain(ports.map(|one| format!("a document of port order {}", one.id)))
-        .next()
+        .chain(ports.map(|one| format!("a document of port order {}", one.id)));
+    let first = names.next()?;
+    Some(match names.count() {
+        0 => first,
+        more => format!("{first}, and {more} more with the same content"),
+    })
 }
 
 #[cfg(test)]
@@ -48,5 +52,7 @@ mod tests {
         assert_eq!(name(&state, hash), None);
         state.common.put_resource(TenantId(1), Object { name: "welcome".into(), hash, ..Object::default() });
         assert_eq!(name(&state, hash).unwrap(), "prompt or document welcome of acme");
+        state.common.put_resource(TenantId(1), Object { name: "x".into(), hash, ..Object::default() });
+        assert!(name(&state, hash).unwrap().ends_with("of acme, and 1 more with the same content"));
     }
 }
