@@ -13,15 +13,15 @@ const CRITICAL_SKEW_MS: u64 = 60_000;
 
 pub(super) fn of_members(view: &State, status: &Status, own_name: &str) -> Vec<Alert> {
     let is_ready = |node: &NodeStatus| node.role == Role::Full && node.state == MemberState::Up;
+    // A node that is still fetching the state knows nothing of the cluster's health, or of its time.
+    let is_joining =
+        status.nodes.iter().any(|node| node.name == own_name && node.state == MemberState::Joining);
     let mut alerts = Vec::new();
     if !status.quorum {
         // The other nodes can have a quorum without this one.
         let survives = status.nodes.iter().any(|node| node.name == own_name && node.survival);
         let calls = if survives { "" } else { ", and new calls except emergency calls" };
         let message = format!("Node {own_name} reaches no quorum. It refuses changes{calls}.");
-        // A node that is still fetching the state knows nothing of the cluster's health.
-        let is_joining =
-            status.nodes.iter().any(|node| node.name == own_name && node.state == MemberState::Joining);
         alerts.extend((!is_joining).then(|| Alert::critical(AlertKind::NoQuorum, "cluster", message)));
     } else if !status.nodes.iter().any(is_ready) {
         let message = "Every full node is down or draining, so no node accepts calls or registrations.";
@@ -36,7 +36,7 @@ pub(super) fn of_members(view: &State, status: &Status, own_name: &str) -> Vec<A
     // Without a quorum this node's lease ends too, but it runs.
     alerts.retain(|alert| status.quorum || alert.kind != AlertKind::NodeDown || alert.subject != own_name);
     // Without a quorum, a restarted node's cluster time lacks the downtime.
-    if status.quorum {
+    if status.quorum && !is_joining {
         let clocks = status.nodes.iter().filter_map(|node| Some((node.name.as_str(), node.clock_ahead_ms?)));
         alerts.extend(of_clocks(clocks.collect()));
         alerts.extend(unconfirmed_downtime(view));
@@ -63,6 +63,11 @@ fn stands_alone(status: &Status, own_name: &str) -> Option<Alert> {
 fn of_node(view: &State, node: &NodeStatus) -> [Option<Alert>; 4] {
     let name = &node.name;
     let down = (node.state == MemberState::Down).then(|| {
+        // A new node's first fetch can fill a slow link.
+        if node.non_voting && node.refused.is_none() && !view.nodes.records().contains_key(&node.id) {
+            let message = format!("Node {name} has yet to join, and does not answer.");
+            return Alert::warning(AlertKind::JobFailing, &format!("join of {name}"), message);
+        }
         let since = view.nodes.leases().get(&node.id).map(|lease| lease.renewed);
         let why =
             node.refused.as_ref().map(|why| format!(" The cluster refuses it: {why}")).unwrap_or_default();

@@ -90,6 +90,9 @@ pub(crate) struct Hello {
     /// The node on which the client's generation was forced.
     #[n(11)]
     pub(crate) survivor: Option<NodeId>,
+    /// The newest state machine version that the client can apply.
+    #[n(12)]
+    pub(crate) apply_version: Option<u16>,
 }
 
 /// The purpose of a connection.
@@ -404,6 +407,7 @@ impl Client {
             earlier: self.earlier.clone(),
             progress: self.progress,
             survivor: self.survivor,
+            apply_version: Some(crate::version::newest()),
         }
     }
 

@@ -162,6 +162,8 @@ impl Admission for Node {
     }
 
     fn grant(&self, hello: &Hello) -> Result<Grant, Refused> {
+        /// The newest version of any release whose hello names none.
+        const UNNAMED_APPLY_VERSION: u16 = 6;
         let Purpose::Join { invitation, request } = &hello.purpose else {
             return Err(Refused::InvitationUnknown);
         };
@@ -169,6 +171,14 @@ impl Admission for Node {
         let is_taken = |record: &NodeRecord| record.name == hello.name && record.id != hello.node;
         if view.nodes.records().values().any(is_taken) {
             return Err(Refused::Name { name: hello.name.clone() });
+        }
+        // Release 1.0 knows no other refusal with a text.
+        if hello.apply_version.unwrap_or(UNNAMED_APPLY_VERSION) < view.apply_version {
+            let why = format!(
+                "the cluster has state machine version {}: upgrade this node first",
+                view.apply_version
+            );
+            return Err(Refused::NoCertificate(why));
         }
         let held = self.secrets.current();
         let (certificate, until_s) = self.certify(hello.node, request).map_err(Refused::NoCertificate)?;

@@ -166,3 +166,16 @@ fn a_held_version_lets_the_nodes_go_back_to_the_previous_release_until_it_is_rai
     await_rejoined(&demo, 1, 3);
     assert_eq!(version(&["--raise"]), (Some(NEWER), false));
 }
+
+#[test]
+fn an_older_release_cannot_join_and_leaves_the_token_unused() {
+    let demo = Demo::start();
+    await_apply_version(&demo, 1, NEWER);
+    let (_, token, _) = demo.cli(1, &["cluster", "invite"]);
+    let config = demo.config_of(4).to_string_lossy().into_owned();
+    let join = ["cluster", "join", token.trim(), "--config", &config];
+    let (code, _, error) = demo.cli_with_env(&release_with_apply_version(OLDER), &join);
+    assert!(code != 0 && error.contains("upgrade this node first"), "{error}");
+    let (code, _, error) = demo.cli(1, &join);
+    assert_eq!(code, 0, "{error}");
+}
