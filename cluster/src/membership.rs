@@ -4,6 +4,7 @@
 pub(crate) mod archive_holders;
 pub(crate) mod identity;
 pub(crate) mod invitation;
+pub(crate) mod log_floor;
 pub(crate) mod lost;
 pub(crate) mod member;
 pub(crate) mod names;

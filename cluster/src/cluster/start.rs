@@ -25,6 +25,7 @@ use crate::leadership::quorum::LastContact;
 use crate::leadership::{leader, slow_disk, transfer, wrap_up};
 use crate::membership::identity::{DirectoryLock, Identity, IdentityError, has_run, increment_incarnation};
 use crate::membership::invitation::Invitations;
+use crate::membership::log_floor;
 use crate::membership::lost::{self, Forks};
 use crate::membership::newest_seen::NewestSeen;
 use crate::membership::starts::Starts;
@@ -113,7 +114,8 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let health = Arc::clone(&storage.health);
     let (stores, files) = open_stores(data, config.timing, storage).await?;
     // A new key must not be created if the snapshot needs another one.
-    stores.snapshots.newest()?;
+    let snapshot = stores.snapshots.newest()?.and_then(|found| found.meta.last_log_id);
+    log_floor::check(data, snapshot.map_or(0, |id| id.index).max(stores.log.end().1))?;
     encryption.start(identity.is_bootstrap && !has_run(data))?;
     let version_hold = VersionHold::open(data, config.holds_version, !has_run(data))?;
     // Only after the log is created: a node that has ever run must have a log.
@@ -242,6 +244,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "survival-reports", crate::survival::report);
     tasks::restarted(&node, "alert-memory", crate::alerts::memory::keep);
     tasks::restarted(&node, "emergency-cdrs", crate::emergency_cdrs::commit_orphans);
+    tasks::critical(&node, "log-floor", log_floor::keep(Arc::clone(&node), log.clone()));
     tasks::restarted(&node, "scrub", crate::scrub::run);
     tasks::restarted(&node, "node-certificate", renewal::renew_periodically);
     tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);

@@ -337,3 +337,24 @@ fn the_removal_of_a_node_with_the_only_copy_of_a_file_is_alerted_until_it_is_sal
     recorded(&demo, 3, 1);
     await_cleared(&demo, 2, AlertKind::DataDamaged);
 }
+
+#[test]
+fn the_first_node_founds_no_second_cluster_when_its_log_is_cut_off() {
+    let demo = Demo::start();
+    let (data, config) = (demo.dir.join("n1/data"), demo.dir.join("n1/tandem.toml"));
+    std::thread::sleep(std::time::Duration::from_secs(1));
+    demo.kill_watchdogs(&[1]);
+    for bytes in [1_000, 0] {
+        let segment = std::fs::File::options().write(true).open(data.join("raft/00000000000000000000.seg"));
+        segment.and_then(|file| file.set_len(bytes)).expect("the log");
+        let mut node = std::process::Command::new("timeout");
+        let run = node
+            .arg("20")
+            .arg(crate::support::demo::tandem())
+            .args(["node", "run", "--config"])
+            .arg(&config)
+            .output();
+        let error = String::from_utf8_lossy(&run.expect("tandem runs").stderr).into_owned();
+        assert!(error.contains("lacks the entries after"), "{bytes}: {error}");
+    }
+}
