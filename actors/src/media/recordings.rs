@@ -54,6 +54,14 @@ struct SpoolFile {
     checks: u32,
     /// A check has found no room for it.
     has_overflowed: bool,
+    /// The sum of the steps of cluster time at the first piece, if this process has seen that.
+    steps_ms: Option<i64>,
+}
+
+impl SpoolFile {
+    fn new(steps_ms: Option<i64>) -> SpoolFile {
+        SpoolFile { touched: Instant::now(), is_over: false, checks: 0, has_overflowed: false, steps_ms }
+    }
 }
 
 /// An operation for the disk thread, which runs them in order.
@@ -83,8 +91,7 @@ impl Recordings {
         fs::create_dir_all(&directory)?;
         let mut files = BTreeMap::new();
         for entry in fs::read_dir(&directory)? {
-            let on_disk =
-                SpoolFile { touched: Instant::now(), is_over: false, checks: 0, has_overflowed: false };
+            let on_disk = SpoolFile::new(None);
             files.insert(entry?.file_name().to_string_lossy().into_owned(), on_disk);
         }
         let (jobs, job_queue) = sync_channel(JOBS_MAX);
@@ -232,7 +239,7 @@ impl Recordings {
                 "dropped a second of a recording: the disk is too slow"
             );
         }
-        let fresh = SpoolFile { touched: Instant::now(), is_over: false, checks: 0, has_overflowed: false };
+        let fresh = SpoolFile::new(Some(self.node.cluster.now_with_steps().1));
         lock(&self.files).entry(name).or_insert(fresh).touched = Instant::now();
     }
 
@@ -275,13 +282,18 @@ impl Recordings {
         if self.jobs.try_send(DiskJob::Read(name.to_owned(), reply)).is_err() {
             return;
         }
-        let pieces = match read.await {
+        let mut pieces = match read.await {
             Ok(Ok(pieces)) => pieces,
             Ok(Err(error)) => {
                 return tracing::error!(alert = "audio_lost", recording = name, %error, "cannot read a spooled recording");
             }
             Err(_) => return,
         };
+        // Cluster time may have been set during the call.
+        if let Some(steps_ms) = lock(&self.files).get(name).and_then(|file| file.steps_ms) {
+            let by_ms = self.node.cluster.now_with_steps().1 - steps_ms;
+            pieces.iter_mut().for_each(|piece| piece.taken.shift(by_ms));
+        }
         // A node with no usable pieces deletes only its own copy; other nodes may have more.
         let Some(Piece { tenant, taken, .. }) = pieces.first().cloned() else { return self.delete(name) };
         let view = self.node.cluster.view();

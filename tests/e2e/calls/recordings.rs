@@ -114,3 +114,19 @@ fn a_dtmf_code_starts_and_pauses_on_demand_recording() {
     ann.hang_up();
     demo.await_no_calls(&a);
 }
+
+#[test]
+fn a_recording_has_its_calls_date_when_cluster_time_is_set_during_the_call() {
+    let demo = Demo::start();
+    let (a, b) = (demo.account(), demo.account());
+    enable_recording(&demo, &a, &json!({}));
+    let (ann, _bob) = talk(&demo, &a, &b, (1, 2));
+    std::thread::sleep(Duration::from_secs(3));
+    demo.set_clocks_ahead(&[1, 2, 3], Duration::from_secs(20 * 86_400));
+    ann.hang_up();
+    let (recording, cdr) = (recorded(&demo, 1, 1).remove(0).0, demo.cdr(&a, &b.number));
+    let time = |one: &Value| {
+        one["start"].as_str().expect("a time").parse::<jiff::Timestamp>().expect("a time").as_second()
+    };
+    assert!(time(&recording).abs_diff(time(&cdr)) < 60, "{recording} {cdr}");
+}

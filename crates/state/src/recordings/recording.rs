@@ -154,6 +154,16 @@ impl StoredAudio {
         }
     }
 
+    /// Moves the start by a step of cluster time.
+    pub fn shift(&mut self, by_ms: i64) {
+        let start = match self {
+            StoredAudio::Message(message) => &mut message.time,
+            StoredAudio::Call(recording) => &mut recording.start,
+            StoredAudio::Greeting(greeting) => &mut greeting.file.created,
+        };
+        *start = start.shifted(by_ms);
+    }
+
     /// Sets the hash of the audio file.
     #[must_use]
     pub fn with_audio(self, sound: FileHash) -> StoredAudio {
