@@ -79,9 +79,9 @@ pub use recovery::force_quorum::{
 pub use recovery::offline::{RefuseEntryError, refuse_entry};
 pub use recovery::original::{Hold, Original, Reach};
 pub use recovery::relocate::{MoveError, move_data};
+pub use recovery::salvage::audio::{SalvagedAudio, salvage_files};
 pub use recovery::salvage::{
-    SalvageReceipt, Salvaged, SalvagedAudio, keep_out, salvage, salvage_files, salvaged_from_text,
-    salvaged_to_text,
+    SalvageReceipt, Salvaged, keep_out, salvage, salvaged_from_text, salvaged_to_text,
 };
 pub use repair::{DAMAGE_CHECK, HAS_DAMAGE};
 #[cfg(any(test, feature = "faults"))]

@@ -4,6 +4,8 @@
 //! These are the records in its archive, plus those that its Raft log produces but that it had not yet archived. A part
 //! that cannot be read costs only that part, and is listed.
 
+pub(crate) mod audio;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::path::Path;
@@ -12,9 +14,8 @@ use tandem_encoding::{Record, encode};
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, Archived, Stream};
 use tandem_state::billing::EntryKind;
 use tandem_state::calls::refused_cdr;
-use tandem_state::config::{ConfigChange, Recording, VoicemailMessage};
 use tandem_state::survival::EndedCall;
-use tandem_state::{Cdr, ClusterId, ClusterTime, FileHash, LedgerEntry, NodeId, State, TenantId};
+use tandem_state::{Cdr, ClusterId, LedgerEntry, NodeId, State, TenantId};
 
 use super::offline::{OfflineNode, open_archive};
 use crate::cluster::StartError;
@@ -26,7 +27,6 @@ use crate::security::storage_key::DataDirectory;
 use crate::storage::archive::record::{StoredRecord, noun};
 use crate::storage::archive::store::ArchiveStore;
 use crate::storage::archive::{Archive, ArchiveError};
-use crate::storage::files::Files;
 use crate::version::read_stored;
 
 /// The result of [`salvage`].
@@ -44,8 +44,8 @@ pub struct Salvaged {
     pub journal: Vec<EndedCall>,
     /// Its ledger entries that no CDR or invoice brings back, with their log positions, oldest first.
     pub payments: Vec<(u64, LedgerEntry)>,
-    /// The recordings and messages in its state.
-    pub audio: Vec<SalvagedAudio>,
+    /// Its state, which has its recordings and messages.
+    state: Option<Box<State>>,
     /// Its latest audit records, newest first.
     pub changes: VecDeque<ArchiveRecord>,
     /// The names of its tenants. Two histories can give one ID to different tenants.
@@ -58,14 +58,6 @@ pub struct Salvaged {
     pub damaged: Vec<String>,
     /// `None` unless all that the node had was read.
     pub receipt: Option<SalvageReceipt>,
-}
-
-/// A recording or a voicemail message.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SalvagedAudio {
-    pub start: ClusterTime,
-    pub file: FileHash,
-    pub row: ConfigChange,
 }
 
 /// Tells the cluster how far a node's disk has been salvaged.
@@ -95,7 +87,7 @@ pub async fn salvage(directory: &DataDirectory) -> Result<Salvaged, StartError> 
                 .read(directory, &node.identity, &node.replayed)
                 .await;
             found.add_emergency_cdrs(&directory.path, &node.state);
-            found.audio = audio_of(&node.state);
+            found.state = Some(Box::new(node.state.clone()));
             let receipt = SalvageReceipt { node: found.node, progress: node.progress(&directory.path) };
             return Ok(Salvaged { receipt: found.damaged.is_empty().then_some(receipt), ..found });
         }
@@ -199,32 +191,6 @@ impl Salvaged {
         }
         count
     }
-}
-
-fn audio_of(state: &State) -> Vec<SalvagedAudio> {
-    let (config, name) = (state.config(), |tenant: &TenantId| state.tenant_name(*tenant));
-    let recordings = config.recordings.iter().map(|((of, _), one)| SalvagedAudio {
-        start: one.start,
-        file: one.sound,
-        row: ConfigChange::put(name(of), Recording::clone(one)),
-    });
-    let messages = config.messages.iter().map(|((of, _), one)| SalvagedAudio {
-        start: one.time,
-        file: one.sound,
-        row: ConfigChange::put(name(of), VoicemailMessage::clone(one)),
-    });
-    recordings.chain(messages).collect()
-}
-
-/// Reads those of these files, named by their hashes, that a stopped node has intact.
-pub fn salvage_files(
-    data: &Path,
-    hashes: &[String],
-) -> std::io::Result<impl Iterator<Item = Vec<u8>> + use<>> {
-    let files = Files::open(&crate::storage::disk::system(), data.join("files"))?;
-    let wanted = BTreeSet::from_iter(hashes);
-    let found = Vec::from_iter(files.all().into_iter().filter(|hash| wanted.contains(&hash.to_string())));
-    Ok(found.into_iter().filter_map(move |hash| files.read(hash).ok()?))
 }
 
 fn is_payment(kind: EntryKind) -> bool {

@@ -5,11 +5,15 @@ use std::path::Path;
 
 use serde_json::json;
 use tandem_api::views::SalvageView;
-use tandem_cluster::{Salvaged, salvaged_to_text};
+use tandem_cluster::{Salvaged, SalvagedAudio, salvaged_to_text};
+use tandem_integrations::HttpClient;
+use tandem_integrations::buckets::Bucket;
+use tandem_state::ClusterTime;
 use tandem_state::archive::ArchivePayload;
 
 use super::{BATCH, PATH};
 use crate::client::Client;
+use crate::output::{escape_controls, progress};
 
 /// The folder of the recordings in progress.
 pub(super) const SPOOL: &str = "recordings";
@@ -36,32 +40,54 @@ pub(super) async fn bring(
         _ => None,
     });
     let since = common.unwrap_or(0).saturating_sub(CALL_MAX_MS);
-    let recent = Vec::from_iter(found.audio.iter().filter(|one| one.start.0 >= since));
+    let recent = found.audio_since(data, ClusterTime(since))?;
     for batch in recent.chunks(BATCH) {
         let audio = Vec::from_iter(batch.iter().map(|one| salvaged_to_text(&one.row)));
         let one: SalvageView = client.post(PATH, &[], &json!({ "cdrs": [], "audio": audio })).await?;
         totals.audio_imported += one.audio_imported;
         totals.audio_left.extend(one.audio_left);
     }
-    let (sent, lost) = send_lost_files(client, data).await?;
-    let lacking = recent.iter().filter(|one| lost.contains(&one.file.to_string())).count();
+    let (sent, lost) = send_lost_files(client, data, &recent).await?;
+    let lacking = recent.iter().filter(|one| lost.contains(&one.file.hash.to_string())).count();
     Ok(Files { sent, lacking, unfinished: std::fs::read_dir(data.join(SPOOL)).map_or(0, Iterator::count) })
 }
 
 /// Returns their number, and the files that the cluster still lacks.
-async fn send_lost_files(client: &Client, data: &Path) -> anyhow::Result<(usize, BTreeSet<String>)> {
+async fn send_lost_files(
+    client: &Client,
+    data: &Path,
+    audio: &[SalvagedAudio],
+) -> anyhow::Result<(usize, BTreeSet<String>)> {
     let (mut tried, mut sent) = (BTreeSet::new(), 0);
-    loop {
+    let mut send = async |bytes| {
+        sent += 1;
+        client.post_file::<SalvageView>(&format!("{PATH}/files"), &[], bytes).await
+    };
+    let lost = loop {
         let listed: SalvageView =
             client.post(PATH, &[], &json!({ "cdrs": [], "list_lost_files": true })).await?;
-        let new =
-            Vec::from_iter(listed.lost_files.iter().filter(|hash| tried.insert((*hash).clone())).cloned());
+        let new = BTreeSet::from_iter(
+            listed.lost_files.iter().filter(|hash| tried.insert((*hash).clone())).cloned(),
+        );
         if new.is_empty() {
-            return Ok((sent, BTreeSet::from_iter(listed.lost_files)));
+            break BTreeSet::from_iter(listed.lost_files);
         }
-        for bytes in tandem_cluster::salvage_files(data, &new)? {
-            let _: SalvageView = client.post_file(&format!("{PATH}/files"), &[], bytes).await?;
-            sent += 1;
+        for bytes in tandem_cluster::salvage_files(data, &new, audio)? {
+            send(bytes).await?;
         }
-    }
+        let moved = audio.iter().filter(|one| new.contains(&one.file.hash.to_string()));
+        for (store, object) in moved.filter_map(|one| one.object.as_ref()) {
+            let download = async { Bucket::open(&HttpClient::default(), store)?.file(object.clone()).await };
+            match download.await {
+                Ok(bytes) => drop(send(bytes).await?),
+                Err(error) => {
+                    progress(&escape_controls(&format!("object store {}: {}", store.name, error.text)));
+                    if !error.is_about_one_object {
+                        break;
+                    }
+                }
+            }
+        }
+    };
+    Ok((sent, lost))
 }

@@ -358,3 +358,31 @@ fn the_first_node_founds_no_second_cluster_when_its_log_is_cut_off() {
         assert!(error.contains("lacks the entries after"), "{bytes}: {error}");
     }
 }
+
+#[test]
+fn a_salvage_brings_a_recording_that_has_entered_a_bundle() {
+    use crate::calls::recordings::{enable_recording, recorded, talk};
+    let demo = Demo::start();
+    let (a, b) = (demo.account(), demo.account());
+    enable_recording(&demo, &a, &json!({}));
+    let id = demo.json(3, &["cluster", "status"])["cluster_id"].as_str().expect("an id").to_owned();
+    let (ann, _bob) = talk(&demo, &a, &b, (1, 2));
+    demo.kill_watchdogs(&[3]);
+    std::thread::sleep(std::time::Duration::from_secs(3));
+    ann.hang_up();
+    recorded(&demo, 1, 1);
+    demo.set_clocks_ahead(&[1, 2], std::time::Duration::from_secs(91 * 86_400));
+    let bundles = || std::fs::read_dir(demo.dir.join("n1/data/files/bundles")).map_or(0, Iterator::count);
+    eventually(2 * LONG, "the recording is in a bundle", || (bundles() > 0).then_some(()));
+    demo.kill_watchdogs(&[1, 2]);
+
+    let (code, message) = force_quorum(&demo, 3, &["n1", "n2"], &id);
+    assert_eq!(code, 0, "{message}");
+    // The survivor would finish the recording's first seconds by itself.
+    std::fs::remove_dir_all(demo.dir.join("n3/data/recordings")).expect("the spool");
+    demo.restart(3);
+    eventually(LONG, "n3 serves", || (demo.get(3, "/readyz").ok()?.0 == 200).then_some(()));
+    let (_, out, error) = demo.cli(3, &["salvage", &demo.dir.join("n1/data").to_string_lossy()]);
+    assert!(error.contains("1 recordings and messages brought over, and 1 files"), "{out}{error}");
+    recorded(&demo, 3, 1);
+}
