@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 
 /// These files raise the version, or check that a node, a command or stored data fits it.
-const MECHANISM: [&str; 10] = [
+const MECHANISM: [&str; 11] = [
     "cluster/src/leadership/leader.rs",
     "cluster/src/leadership/lease.rs",
     "cluster/src/proposals/propose.rs",
     "cluster/src/recovery/offline.rs",
+    "cluster/src/rpc/service.rs",
     "crates/api/src/routes/nodes/cluster_version.rs",
     "crates/state/src/nodes/lifecycle.rs",
     "crates/state/src/nodes/time.rs",
