@@ -286,8 +286,8 @@ pub(crate) enum Command {
         /// Read the data directory of the stopped node with this configuration file, and use no API
         #[arg(long, value_name = "FILE")]
         config: Option<PathBuf>,
-        /// Go on without a file that no reachable node has intact. With --config, the backup always does, and this
-        /// option ends it before a damaged entry of the Raft log
+        /// Go on without a file or a record that no reachable node has intact. With --config, the backup always does,
+        /// and this option ends it before a damaged entry of the Raft log
         #[arg(long)]
         skip_damaged: bool,
         #[command(flatten)]

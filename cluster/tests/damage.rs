@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use crate::world::{World, tenant};
+use tandem_cluster::MissingFiles;
 use tandem_cluster::archive::ArchiveError;
 use tandem_cluster::{Cluster, DAMAGE_CHECK, HAS_DAMAGE};
 use tandem_state::config::{ConfigChange, Object};
@@ -83,8 +84,7 @@ async fn every_kind_of_read_returns_intact_data_and_repairs_the_local_copy() {
     flip(&world, 1, hash);
     world.flip_record(1, "events", 9);
     let cluster = node.clone();
-    let backup =
-        move || cluster.backup("open sesame, please", tandem_cluster::MissingFiles::Fail, std::io::sink());
+    let backup = move || cluster.backup("open sesame, please", MissingFiles::Fail, std::io::sink());
     tokio::task::spawn_blocking(backup).await.unwrap().unwrap();
     assert!(is_repaired());
     world.assert_equal().await;
@@ -105,6 +105,11 @@ async fn damage_is_reported_until_a_peer_with_an_intact_copy_returns_also_after_
     let read = world.node(1).archive().cdrs_from(0, 100);
     assert!(matches!(read, Err(ArchiveError::Damaged { .. })), "{read:?}");
     until_warned_of(world.node(1), 2).await;
+    for (missing, is_made) in [(MissingFiles::Fail, false), (MissingFiles::Skip, true)] {
+        let cluster = world.node(1).clone();
+        let backup = move || cluster.backup("open sesame, please", missing, std::io::sink());
+        assert_eq!(tokio::task::spawn_blocking(backup).await.unwrap().is_ok(), is_made);
+    }
     let report = world.node(0).hash().await.unwrap();
     assert!(!report.equal && report.nodes[1].error.as_ref().unwrap().starts_with(HAS_DAMAGE), "{report:#?}");
 

@@ -107,6 +107,9 @@ pub enum BackupError {
     /// The archive could not be read.
     #[error("cannot read the archive: {0}")]
     Archive(String),
+    /// No node has some records intact.
+    #[error("{0}; --skip-damaged goes on without them")]
+    Records(ArchiveError),
     /// This node has no intact copy of a file, and got none from a peer.
     #[error(
         "file {0} is damaged or missing, and no reachable node has an intact copy: go on without it with \
@@ -141,7 +144,7 @@ pub enum RestoreError {
     Newer(String),
 }
 
-/// A backup's treatment of a file that it cannot read.
+/// A backup's treatment of a file or a record that no node can read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MissingFiles {
     Fail,
@@ -178,7 +181,7 @@ impl Node {
             unarchived: Vec::new(),
             read_file: &|file| self.read_anywhere(file),
             omitted: (missing == MissingFiles::Skip).then(RefCell::default),
-            damaged: None,
+            damaged: (missing == MissingFiles::Skip).then(RefCell::default),
         };
         let done = back_up(&source);
         for file in source.omitted.iter().flat_map(RefCell::take) {
@@ -208,7 +211,7 @@ struct Source<'a> {
     read_file: &'a dyn Fn(FileRef) -> io::Result<Option<Vec<u8>>>,
     /// The files that are left out. With `None`, a missing file is an error.
     omitted: Option<RefCell<Vec<FileRef>>>,
-    /// The same for damaged records. A running node repairs those from its peers.
+    /// The same for damaged records. A running node first asks its peers for them.
     damaged: Option<RefCell<Vec<LostRecords>>>,
 }
 
@@ -341,9 +344,25 @@ impl Source<'_> {
             (Err(ArchiveError::Damaged { .. }), Some(damaged)) => {
                 self.around_damage(stream, seq, &mut damaged.borrow_mut())
             }
+            (Err(error @ ArchiveError::Damaged { .. }), None) => return Err(BackupError::Records(error)),
             (read, _) => read,
         }
         .map_err(|error| BackupError::Archive(error.to_string()))
+    }
+
+    /// Also returns whether `read` has met damaged records.
+    fn noting_damage<T>(
+        &self,
+        read: impl FnOnce() -> Result<T, BackupError>,
+    ) -> Result<(T, bool), BackupError> {
+        let met = || {
+            self.damaged
+                .iter()
+                .map(|all| all.borrow().iter().map(|run| run.count()).sum::<u64>())
+                .sum::<u64>()
+        };
+        let before = met();
+        Ok((read()?, met() > before))
     }
 
     /// The rest of a damaged segment, with a placeholder for each record that is not intact.

@@ -204,8 +204,8 @@ impl Pieces {
 
 impl Cluster {
     /// Like [`Cluster::backup`], but leaves out what `known` pieces have, and cuts most of the rest into new ones.
-    /// Those are added to `known`, also if the backup fails. Returns the pieces that the backup needs. A file that no
-    /// node has is left out, so that it does not keep the newest changes from being saved.
+    /// Those are added to `known`, also if the backup fails. Returns the pieces that the backup needs. A file or a
+    /// record that no node has is left out, so that it does not keep the newest changes from being saved.
     pub fn incremental_backup(
         &self,
         passphrase: &str,
@@ -242,9 +242,13 @@ impl Source<'_> {
     }
 
     /// Whether this node's stream has this head. After a rollback of the cluster, a piece can have other records.
+    /// A piece whose last record is damaged here may be the only copy, and counts as a match.
     fn has_head(&self, stream: Stream, head: StreamHead) -> Result<bool, BackupError> {
-        let last = self.stored_from(stream, head.count.saturating_sub(1), 1)?;
-        Ok(last.first().is_some_and(|last| last.chain() == Some(head.chain)))
+        let (last, is_damaged) =
+            self.noting_damage(|| self.stored_from(stream, head.count.saturating_sub(1), 1))?;
+        Ok(last
+            .first()
+            .is_some_and(|last| last.chain() == Some(head.chain) || (is_damaged && last.is_lost())))
     }
 }
 
@@ -292,21 +296,33 @@ impl Cutter<'_, '_> {
         Ok(found)
     }
 
-    /// If another piece follows, even a short rest becomes one.
+    /// If another piece follows, even a short rest becomes one. A damaged segment stays in the backup itself, so that
+    /// the next backup reads it again.
     fn cut_records(
         &mut self,
         stream: Stream,
         mut left: Range<u64>,
         has_next: bool,
     ) -> Result<(), BackupError> {
-        let (mut first, mut frames) = (left.start, Vec::new());
+        let (source, mut first, mut frames) = (self.source, left.start, Vec::new());
+        let mut last_intact = None;
         while !left.is_empty() {
-            let head = self.source.put_part(&mut frames, stream, left.clone())?;
+            let intact_bytes = frames.len();
+            let (head, is_damaged) =
+                source.noting_damage(|| source.put_part(&mut frames, stream, left.clone()))?;
             left.start = head.count;
-            if frames.len() >= self.bytes.end
+            if is_damaged {
+                frames.truncate(intact_bytes);
+            } else {
+                last_intact = Some(head);
+            }
+            if is_damaged
+                || frames.len() >= self.bytes.end
                 || (left.is_empty() && (has_next || frames.len() >= self.bytes.start))
             {
-                self.add(Content::Records(stream, first, head), &std::mem::take(&mut frames))?;
+                if let Some(last) = last_intact.take() {
+                    self.add(Content::Records(stream, first, last), &std::mem::take(&mut frames))?;
+                }
                 first = head.count;
             }
         }

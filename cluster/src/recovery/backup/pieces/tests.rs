@@ -60,6 +60,12 @@ fn read(backup: &[u8], source: PieceSource<'_>) -> Result<Contents, RestoreError
 impl Bucket {
     /// Makes a backup, and compares it with a whole one. Returns it, and the numbers of its old and new pieces.
     fn back_up(&mut self, node: &Replica) -> (Vec<u8>, [usize; 2]) {
+        let (backup, counts, [incremental, whole]) = self.back_up_both_ways(node);
+        assert!(incremental == whole);
+        (backup, counts)
+    }
+
+    fn back_up_both_ways(&mut self, node: &Replica) -> (Vec<u8>, [usize; 2], [Contents; 2]) {
         let index = |rows: u8| (0..rows).flat_map(|nth| frame_of(&row(nth))).collect();
         let all = || (0..9).map(content).chain((0..9).map(index)).chain([index_of(&[1, 2, 3, 4, 5])]);
         let read_file = |file: FileRef| Ok(all().find(|bytes| hash_of(bytes) == file.hash));
@@ -72,7 +78,7 @@ impl Bucket {
             unarchived,
             read_file: &read_file,
             omitted: None,
-            damaged: None,
+            damaged: Some(RefCell::default()),
         };
         let (before, mut backup, mut whole) = (self.objects.borrow().len(), Vec::new(), Vec::new());
         let mut sink = |name: &PieceName, bytes| {
@@ -88,10 +94,10 @@ impl Bucket {
         let own = |name: &PieceName| {
             Ok(self.objects.borrow()[listed.iter().find(|one| *one == name).unwrap()].clone())
         };
-        assert!(read(&backup, &own).unwrap() == read(&whole, &own).unwrap());
+        let contents = [read(&backup, &own).unwrap(), read(&whole, &own).unwrap()];
         self.known = Pieces::of_backup(&backup[..], PASSPHRASE).unwrap();
         let new = self.objects.borrow().len() - before;
-        (backup, [listed.len() - new, new])
+        (backup, [listed.len() - new, new], contents)
     }
 
     fn counts(&mut self, node: &Replica) -> [usize; 2] {
@@ -200,6 +206,31 @@ fn a_skipped_piece_costs_only_its_own_records_and_the_chain_goes_on() {
         assert_eq!((head, parts.skipped().len()), (node.state.archive.head(Stream::Cdrs), 1));
     }
     assert_ne!(bucket.known.of_stream(Stream::Cdrs).count(), 0);
+}
+
+#[test]
+fn a_damaged_segment_stops_no_backup_and_neither_enters_nor_displaces_a_piece() {
+    let (node, mut earlier, mut later) = (node(), Bucket::default(), Bucket::default());
+    earlier.counts(&node);
+    let lost = |bucket: &mut Bucket| {
+        let (_, _, [(records, _), _]) = bucket.back_up_both_ways(&node);
+        assert_eq!(records.len() as u64, 2 * CDRS);
+        records.into_iter().filter(|record| StoredRecord(record.clone()).is_lost()).count()
+    };
+    let segments = std::fs::read_dir(node.dir.path().join("cdrs")).unwrap();
+    for path in
+        segments.map(|entry| entry.unwrap().path()).filter(|path| path.extension() == Some("seg".as_ref()))
+    {
+        let intact = std::fs::read(&path).unwrap();
+        let mut damaged = intact.clone();
+        let last_caller = intact.windows(4).rposition(|bytes| bytes == b"Name").unwrap();
+        damaged[last_caller] ^= 1;
+        std::fs::write(&path, damaged).unwrap();
+        later.known = Pieces::default();
+        assert_eq!([lost(&mut earlier), lost(&mut later)], [0, 1]);
+        std::fs::write(&path, intact).unwrap();
+        assert_eq!([lost(&mut earlier), lost(&mut later)], [0, 0]);
+    }
 }
 
 #[test]

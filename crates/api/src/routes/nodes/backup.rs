@@ -31,7 +31,7 @@ pub(crate) struct BackupBody {
     /// Passphrase. Encrypts the backup, and must have at least 12 characters. The backup cannot be restored without it.
     /// Example: `"correct-horse-battery-staple"`.
     passphrase: String,
-    /// Skip damaged files. Go on without a file that no reachable node has intact. The restore lists such files.
+    /// Skip damaged files. Go on without a file or a record that no reachable node has intact. The restore lists them.
     #[serde(default)]
     skip_damaged: bool,
 }
