@@ -95,7 +95,7 @@ impl DecisionContext for Environment {
     }
 
     fn is_draining(&self) -> bool {
-        self.node.is_draining()
+        self.node.is_draining() || self.node.cluster.is_in_place_of_member()
     }
 
     fn may_reach_carriers(&self, is_emergency: bool) -> bool {

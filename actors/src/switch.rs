@@ -63,6 +63,9 @@ impl Switch {
         if self.handles.client.node.is_draining() {
             return Err("the node is draining".to_owned());
         }
+        if self.handles.client.node.cluster.is_in_place_of_member() {
+            return Err("this cluster is a restored copy that has found its original running".to_owned());
+        }
         if let Some(why) = self.handles.client.node.cluster.stepped_back() {
             return Err(format!("the node leaves its calls to the others: {why}"));
         }

@@ -149,6 +149,18 @@ impl Cluster {
         }
     }
 
+    /// Whether this node of a held copy has the address of a member of its running original. Phones, carriers and
+    /// customers that reach it want the original.
+    pub fn is_in_place_of_member(&self) -> bool {
+        let notes = self.node().notes.get();
+        let Some(original) = notes.original.as_ref().filter(|one| one.hold == Hold::BesideOriginal) else {
+            return false;
+        };
+        let view = self.view();
+        let own = view.nodes.records().get(&self.node_id()).map(|node| &node.cluster_address);
+        original.members.iter().any(|(_, address)| Some(address) == own)
+    }
+
     /// A cluster's reach never shrinks, so a task waits for it once, before it begins.
     pub async fn until_reach(&self, needed: Reach) {
         while self.reach() < needed {

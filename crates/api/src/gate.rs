@@ -32,6 +32,7 @@ pub(crate) async fn admit(
 ) -> Result<Response, Problem> {
     let (mut parts, body) = request.into_parts();
     let client = authorize(&api, route, &mut parts).await?;
+    crate::guards::restored_copy::check(&api, &parts)?;
     route.check_parameters(parts.uri.query().unwrap_or_default())?;
     let warnings = lists::routes::ignored_conditions(route, parts.uri.query().unwrap_or_default()).await;
     parts.extensions.insert(route);

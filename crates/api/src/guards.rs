@@ -7,6 +7,7 @@ pub(crate) mod allowance;
 pub(crate) mod freeze;
 pub(crate) mod moved;
 pub(crate) mod reauthentication;
+pub(crate) mod restored_copy;
 pub(crate) mod users;
 
 use tandem_state::TenantId;

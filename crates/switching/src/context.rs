@@ -48,6 +48,7 @@ pub trait DecisionContext {
     /// How far the node is behind with its signalling.
     fn load(&self) -> Load;
 
+    /// Whether the node leaves new calls and registrations to other nodes.
     fn is_draining(&self) -> bool;
 
     fn has_quorum(&self) -> bool;

@@ -1,6 +1,7 @@
 //! A restored copy beside its original, with a carrier and a webhook that both have in their configuration.
 
 use std::net::UdpSocket;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::json;
@@ -13,6 +14,11 @@ use crate::support::{SOON, eventually, scratch, subnet, web};
 /// Restores a new backup of `demo` as a cluster of one node, and starts that.
 fn copy_of(demo: &Demo, flags: &[&str]) -> Demo {
     let net = subnet();
+    Demo::start_single(net, restored(demo, net, flags), demo.token(), &EnvVars::new())
+}
+
+/// Returns the folder of the copy, whose node has the first address of this subnet.
+fn restored(demo: &Demo, net: u8, flags: &[&str]) -> PathBuf {
     let dir = scratch(&format!("copy-{net}"));
     let (file, config) = (dir.join("backup"), dir.join("n1/tandem.toml"));
     let text = std::fs::read_to_string(demo.dir.join("n1/tandem.toml")).unwrap();
@@ -29,7 +35,7 @@ fn copy_of(demo: &Demo, flags: &[&str]) -> Demo {
         assert_eq!(code, 0, "{error}");
     }
     std::fs::remove_file(dir.join("n1/data/recovery")).expect("the loss of one file ends no drill");
-    Demo::start_single(net, dir, demo.token(), &EnvVars::new())
+    dir
 }
 
 /// Whether the carrier gets a request from one of these clusters' nodes within six seconds.
@@ -74,4 +80,40 @@ fn a_drill_and_a_copy_beside_its_original_leave_the_outside_alone_until_they_are
         requests.recv_timeout(SOON * 3).expect("the webhook gets an event");
     }
     await_cleared(&copy, 1, AlertKind::RestoredCopy);
+}
+
+/// The status of a REGISTER without credentials at the first node's address.
+fn register_status(demo: &Demo) -> u16 {
+    let phone = UdpSocket::bind((demo.host(), 0)).unwrap();
+    phone.set_read_timeout(Some(SOON)).unwrap();
+    let (at, mut bytes) = (phone.local_addr().unwrap(), [0; 2_000]);
+    let register = format!(
+        "REGISTER sip:acme.example SIP/2.0\r\nVia: SIP/2.0/UDP {at};branch=z9hG4bK1\r\nMax-Forwards: 70\r\n\
+         From: <sip:101@acme.example>;tag=1\r\nTo: <sip:101@acme.example>\r\nCall-ID: {at}\r\nCSeq: 1 REGISTER\r\n\
+         Contact: <sip:101@{at}>\r\nContent-Length: 0\r\n\r\n"
+    );
+    phone.send_to(register.as_bytes(), demo.sip(1)).unwrap();
+    phone.recv(&mut bytes).unwrap();
+    String::from_utf8_lossy(&bytes[8..11]).parse().unwrap()
+}
+
+#[test]
+fn a_copy_at_the_address_of_a_stopped_member_serves_nobody() {
+    let demo = Demo::start();
+    let copy = restored(&demo, demo.net, &[]).join("n1/data");
+    demo.kill_watchdogs(&[1]);
+    std::fs::remove_dir_all(demo.dir.join("n1/data")).unwrap();
+    std::fs::rename(copy, demo.dir.join("n1/data")).unwrap();
+    demo.restart(1);
+    eventually(SOON * 3, "the copy has found its original", || {
+        demo.get(1, "/readyz").ok().filter(|(status, body)| *status == 503 && body.contains("restored copy"))
+    });
+    let tenant = json!({"name": "only-in-a-copy", "domain": "copy.example"}).to_string();
+    let (status, body) = demo.request(1, "PUT", "/v1/tenants/only-in-a-copy", &tenant).unwrap();
+    assert!(status == 503 && body.contains("restored copy"), "{body}");
+    eventually(SOON * 3, "the copy is put into service", || {
+        assert_eq!(register_status(&demo), 503);
+        (demo.request(1, "POST", "/v1/cluster/drill/end", "").ok()?.0 == 200).then_some(())
+    });
+    eventually(SOON, "the copy takes registrations", || (register_status(&demo) == 401).then_some(()));
 }
