@@ -86,58 +86,70 @@ pub(super) fn reloadable(
 }
 
 impl Loader {
+    /// Unusable files must not keep the node from carrying calls without TLS, or from voting.
     fn start(self, service: &'static str, services: &Services) -> anyhow::Result<()> {
-        let used = self.read()?;
-        self.install(used.clone())
-            .map_err(|error| refused(error.to_string(), "check [tls] in the configuration file"))?;
+        let used = match self.read().and_then(|read| self.install(read)) {
+            Err(error) if self.files.is_some() => {
+                tracing::error!(
+                    error = format!("{error:#}"),
+                    "the certificate is invalid: starting without it"
+                );
+                self.report_unusable(Some(error), None);
+                if matches!(self.slot, Slot::Server(_)) {
+                    self.install(self.of_cluster())?;
+                }
+                None
+            }
+            used => Some(used?),
+        };
         services.spawn(service, move || self.clone().reload(used.clone()));
         Ok(())
     }
 
     /// Puts a renewed certificate into use.
-    async fn reload(self, mut used: RawCertificate) {
+    async fn reload(self, mut used: Option<RawCertificate>) {
         let (setting, _) = self.settings();
-        let (mut expires_s, mut failures) = (expiry_s(&used), 0);
+        let (mut expires_s, mut failures) = (used.as_ref().and_then(expiry_s), 0);
         loop {
             self.check_expiry(expires_s);
             tokio::time::sleep(RELOAD_INTERVAL).await;
             let now = self.read();
-            if now.as_ref().is_ok_and(|now| *now == used) {
+            if now.as_ref().is_ok_and(|now| Some(now) == used.as_ref()) {
                 failures = 0;
-                self.report_unusable(None);
+                self.report_unusable(None, None);
                 continue;
             }
-            match now
-                .and_then(|now| self.install(now.clone()).map(|()| now).map_err(anyhow::Error::from_boxed))
-            {
+            match now.and_then(|now| self.install(now)) {
                 Ok(now) => {
-                    (expires_s, used, failures) = (expiry_s(&now), now, 0);
-                    self.report_unusable(None);
+                    (expires_s, used, failures) = (expiry_s(&now), Some(now), 0);
+                    self.report_unusable(None, None);
                     tracing::info!(setting, "reloaded the TLS certificate");
                 }
                 // A renewal writes the two files one after the other.
                 Err(_) if failures == 0 => failures += 1,
                 Err(error) => {
                     if failures == 1 {
-                        tracing::warn!(
-                            error = format!("{error:#}"),
-                            "the new certificate is invalid: keeping the previous one"
-                        );
+                        tracing::warn!(error = format!("{error:#}"), "the new certificate is invalid");
                     }
                     failures = 2;
-                    self.report_unusable(Some(error));
+                    self.report_unusable(Some(error), used.as_ref());
                 }
             }
         }
     }
 
-    fn report_unusable(&self, error: Option<anyhow::Error>) {
+    fn report_unusable(&self, error: Option<anyhow::Error>, used: Option<&RawCertificate>) {
         let ((setting, key), node) = (self.settings(), self.cluster.node_name());
+        let effect = match (used, &self.slot) {
+            (Some(_), _) => "It keeps its previous certificate, but only until its next start",
+            (None, Slot::Server(_)) => {
+                "It presents one of the cluster's CA, which phones and browsers refuse"
+            }
+            (None, Slot::Client(_)) => "It presents none to carriers",
+        };
         let alert = error.map(|error| {
-            let message = format!(
-                "Node {node} cannot use the files of {setting} and {key}: {error:#}. It keeps its previous \
-                 certificate, but it would not start again."
-            );
+            let message =
+                format!("Node {node} cannot use the files of {setting} and {key}: {error:#}. {effect}.");
             Alert::critical(AlertKind::CertificateExpiring, &format!("{node} {key}"), message)
         });
         self.cluster.alert_board().set(key, alert);
@@ -166,18 +178,22 @@ impl Loader {
         }
     }
 
+    fn of_cluster(&self) -> RawCertificate {
+        let (chain, key) = self.cluster.own_certificate();
+        RawCertificate::Der(chain, key)
+    }
+
     fn read(&self) -> anyhow::Result<RawCertificate> {
-        let Some(Tls { certificate, key }) = &self.files else {
-            let (chain, key) = self.cluster.own_certificate();
-            return Ok(RawCertificate::Der(chain, key));
-        };
+        let Some(Tls { certificate, key }) = &self.files else { return Ok(self.of_cluster()) };
         let (certificate_setting, key_setting) = self.settings();
         Ok(RawCertificate::Files(read_file(certificate_setting, certificate)?, read_file(key_setting, key)?))
     }
 
-    fn install(&self, read: RawCertificate) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
-        let (chain, key) = match read {
-            RawCertificate::Files(certificate, key) => files::parse(&certificate, &key)?,
+    fn install(&self, read: RawCertificate) -> anyhow::Result<RawCertificate> {
+        let (chain, key) = match read.clone() {
+            RawCertificate::Files(certificate, key) => {
+                files::parse(&certificate, &key).map_err(anyhow::Error::msg)?
+            }
             RawCertificate::Der(chain, key) => {
                 let chain = chain.into_iter().map(CertificateDer::from).collect();
                 (chain, PrivatePkcs8KeyDer::from(key).into())
@@ -188,7 +204,7 @@ impl Loader {
             Slot::Server(presented) => presented.set_fallback(key)?,
             Slot::Client(slot) => slot.store(Some(Arc::new(key))),
         }
-        Ok(())
+        Ok(read)
     }
 }
 

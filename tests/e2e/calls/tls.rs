@@ -149,7 +149,7 @@ fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile(
     await_cleared(&demo, 2, AlertKind::CertificateExpiring);
     std::fs::write(folder.join("key.pem"), "no key").expect("the file");
     let alert = await_raised(&demo, 2, AlertKind::CertificateExpiring);
-    assert!(alert["message"].as_str().is_some_and(|text| text.contains("would not start again")), "{alert}");
+    assert!(alert["message"].as_str().is_some_and(|text| text.contains("until its next start")), "{alert}");
     certificate_for_days(&folder, "sip.second.example", demo.sip(1), "90");
     await_cleared(&demo, 2, AlertKind::CertificateExpiring);
     for (phone, remote_tone) in [(&caller, high), (&callee, low)] {
@@ -172,6 +172,17 @@ fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile(
         assert!(ladder.contains(expected), "no {expected} in:\n{ladder}");
     }
     assert_eq!(ladder.matches("response=\"").count(), ladder.matches("response=\"***\"").count());
+
+    std::fs::write(folder.join("key.pem"), "no key").expect("the file");
+    demo.kill(1);
+    demo.restart(1);
+    let presents = |name: &str| {
+        eventually(SOON * 3, name, || presented_names(secure(&demo, 1))?.contains(name).then_some(()));
+    };
+    presents("tandem.internal");
+    await_raised(&demo, 2, AlertKind::CertificateExpiring);
+    certificate_for_days(&folder, "sip.third.example", demo.sip(1), "90");
+    presents("sip.third.example");
 }
 
 /// A TLS server with the certificate in `own`, which accepts only clients with the certificate in `client`.
