@@ -16,6 +16,13 @@ fn takes_work(node: &MemberView) -> bool {
     node.role == "full" && node.state == "up"
 }
 
+/// Whether the cluster has no quorum once this node stops.
+fn is_needed_for_quorum(nodes: &[MemberView], name: &str) -> bool {
+    let voters = || nodes.iter().filter(|node| !node.non_voting && node.state != "joining");
+    let others = voters().filter(|node| node.name != name && node.raft != "unreachable").count();
+    voters().any(|node| node.name == name) && voters().count() > 1 && others * 2 <= voters().count()
+}
+
 /// Drains a node and waits until it has no calls.
 pub(super) async fn drain(
     client: Client,
@@ -54,6 +61,12 @@ pub(super) async fn drain(
             }
             if status.nodes.iter().any(|node| node.name == drained.node && node.state == "down") {
                 progress(&format!("{} is down, and its next start ends the drain", drained.node));
+            }
+            if is_needed_for_quorum(&status.nodes, &drained.node) {
+                progress(&format!(
+                    "the cluster has no quorum without {}: see `tandem cluster status` before you stop it",
+                    drained.node
+                ));
             }
             return show(format, &drained, |view| format!("{} has no calls and takes no work\n", view.node));
         }
