@@ -97,6 +97,7 @@ suite_interop() {
     ! is_ours || check "Firefox" console/tests/firefox.sh "$debug/tandem"
     ! is_ours || check "OpenAPI" tests/openapi/run "$debug/tandem"
     ! is_ours || try_asterisk
+    ! is_ours || try_carrier
 }
 
 try_asterisk() {
@@ -104,6 +105,15 @@ try_asterisk() {
         check "Asterisk's installation" install_tools asterisk && check "Asterisk" tests/asterisk/run "$debug/tandem"
     else
         echo "skipped: Asterisk, because its namespaces need root"
+    fi
+}
+
+try_carrier() {
+    if [ "$(id -u)" = 0 ]; then
+        check "the strict carrier's installation" install_tools carrier &&
+            check "the strict carrier" tests/carrier/run "$debug/tandem"
+    else
+        echo "skipped: the strict carrier, because its namespaces need root"
     fi
 }
 
