@@ -159,6 +159,8 @@ const TRAFFIC: &[Metric] = &[
     )
     .by(&["trunk"]),
     counter("tandem_trunk_mos_calls_total", "The calls in `tandem_trunk_mos_hundredths_total`.").by(&["trunk"]),
+    counter("tandem_takeover_refused_total", "Calls that ended because the carrier refused their takeover.")
+        .by(&["trunk"]),
 ];
 
 const FAILOVER: &[Metric] = &[

@@ -175,6 +175,10 @@ impl CallPorts {
                 supervisor.for_each(|slot| slot.answer(call::Input::FlowEvent(Event::MonitoredCallEnded)));
             }
             Effect::AvoidAddress(address) => self.calls.env.hops.avoid(address),
+            Effect::TakeoverRefused(trunk) => {
+                tracing::warn!(call = %self.call, trunk, "the carrier refuses the takeover; run `tandem trunks test`");
+                metrics::counter!("tandem_takeover_refused_total", "trunk" => trunk).increment(1);
+            }
             Effect::Emergency(call) => self.calls.report_emergency(*call),
             Effect::Push(request) => crate::registrations::push::notify(&self.calls, slot, *request),
             Effect::UnregisterLeg(leg) => self.calls.env.dialogs.remove(leg.into(), slot),

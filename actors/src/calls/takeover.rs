@@ -77,6 +77,24 @@ pub(crate) fn on_flow_node_lost(calls: &Calls, node: NodeId) {
     }
 }
 
+/// The service that tells this node's calls when the source of their trunk has moved.
+pub(crate) async fn follow_trunk_sources(calls: Arc<Calls>) {
+    let mut known = calls.node.cluster.view().trunks.registered_flows().clone();
+    loop {
+        tokio::time::sleep(std::time::Duration::from_millis(200)).await;
+        let flows = calls.node.cluster.view().trunks.registered_flows().clone();
+        for (trunk, _) in flows.iter().filter(|(trunk, flow)| known.get(*trunk) != Some(flow)) {
+            for slot in calls.registry.ids().into_iter().filter_map(|id| calls.call(id)) {
+                let inputs = calls
+                    .env
+                    .decide(|ctx| slot.with(|call| takeover::on_trunk_source_moved(ctx, call, trunk)));
+                inputs.into_iter().for_each(|input| slot.answer(input));
+            }
+        }
+        known = flows;
+    }
+}
+
 /// A failed flow node is serving SIP again: notifies the phones that only it can reach of their calls' new owner.
 pub(crate) fn on_flow_node_back(calls: &Calls, node: NodeId) {
     send_to_unnotified(calls, |ctx, call| takeover::on_flow_node_back(ctx, call, node));

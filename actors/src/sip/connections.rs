@@ -47,6 +47,13 @@ pub(crate) async fn serve(calls: Arc<Calls>) {
 
 /// Sends a message. If its connection has closed, a request within a dialog goes over another connection to the peer.
 pub(crate) fn send(client: &Client, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
+    // A carrier's route set leads to another of its hosts.
+    if flow.transport == Transport::Tcp
+        && flow.connection == 0
+        && let Some(opened) = client.env.decide(|ctx| ctx.local.connect(flow.remote, None))
+    {
+        return client.sockets.send(&opened, bytes);
+    }
     // The relay to a lost node reports no failure.
     let is_lost = || flow.node != client.node.id && !client.node.cluster.view().nodes.is_flow_up(flow);
     if is_stream(flow) && !bytes.starts_with(b"SIP/") && client.node.lease.holds() && is_lost() {

@@ -127,11 +127,25 @@ impl Sockets {
         flow(if is_own { None } else { address() }.unwrap_or(self.node.id), path)
     }
 
+    /// A trunk's `source` names this node's advertised address, which a listener on a wildcard or behind NAT lacks.
+    fn bound_path(&self, flow: &Flow) -> Path {
+        let is_advertised = || {
+            let view = self.node.cluster.view();
+            !view.nodes.is_at_service_address(flow)
+                && view.nodes.udp_socket_at(flow.local.ip()) == Some((self.node.id, flow.local))
+        };
+        let is_unbound = !flow.is_connection() && !self.here.udp.contains(&flow.local);
+        let is_alike =
+            |own: &&SocketAddr| (own.is_ipv4(), own.port()) == (flow.local.is_ipv4(), flow.local.port());
+        let bound = self.here_unserved.udp.iter().find(is_alike).filter(|_| is_unbound && is_advertised());
+        Path { local: bound.copied().unwrap_or(flow.local), ..path(flow) }
+    }
+
     /// Sends a message over a local flow.
     pub(crate) fn send_local(&self, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
         // The response can be captured before `send` returns.
         let now = self.node.cluster.now();
-        let sent = self.transport.send(&path(flow), bytes.clone());
+        let sent = self.transport.send(&self.bound_path(flow), bytes.clone());
         if sent.is_ok() {
             self.trace.capture(now, true, flow, &bytes);
             self.hep.capture(true, flow, &bytes);

@@ -371,6 +371,7 @@ fn start_services(services: &Services, dispatch: &Dispatch) {
         .spawn("trunk-dns", with(&(node.clone(), env.hops.clone()), |(node, hops)| dns::serve(node, hops)));
     services.spawn("trunk-pings", with(&dispatch.pings, options_pings::serve));
     services.spawn("trunk-registrations", with(&dispatch.trunk_registrations, registration::serve));
+    services.spawn("trunk-sources", with(&dispatch.calls, crate::calls::takeover::follow_trunk_sources));
     services.spawn("connection-keepalives", with(&dispatch.calls, crate::sip::connections::serve));
     services.spawn("recordings", with(&media.recordings, recordings::serve));
     services.spawn("emergency-cdrs", with(&dispatch.calls, crate::calls::emergency_cdrs::serve));

@@ -1,12 +1,12 @@
-//! Trunk registration. Only the Raft leader registers, so a carrier sends inbound calls to one node at a time. A new
-//! leader registers again.
+//! Trunk registration. One node registers each trunk, so a carrier sends inbound calls to one node at a time. That is
+//! the holder of a trunk with `source: registered`, and the Raft leader for any other.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tandem_sip::message::Message;
-use tandem_state::config::Trunk;
+use tandem_state::config::{Trunk, TrunkSource};
 use tandem_state::trunks::legacy;
 use tandem_state::{Command, NodeRecord, Role, State, TenantId};
 use tandem_switching::context::NodeContext;
@@ -80,12 +80,18 @@ impl Held {
         for (dialog, response) in responses {
             self.all().filter(|one| one.dialog == dialog).for_each(|one| one.on_response(ctx, &response));
         }
-        let is_registrar = client.node.cluster.is_leader() && client.node.lease.holds();
-        if client.node.cluster.is_alone() && !is_registrar {
+        let (is_leader, has_lease) = (client.node.cluster.is_leader(), client.node.lease.holds());
+        if client.node.cluster.is_alone() && !(is_leader && has_lease) {
             // Survival mode is over. An unregistration could remove the binding that the leader has just made.
             *self = Held::default();
         }
-        self.follow_configuration(ctx, is_registrar);
+        self.follow_configuration(ctx, |trunk| match trunk.source() {
+            _ if !has_lease => false,
+            Some(TrunkSource::Registered) if !client.node.cluster.is_alone() => {
+                ctx.view.trunks.holder(&ctx.view.nodes, trunk) == Some(ctx.node())
+            }
+            _ => is_leader,
+        });
         self.outbid_lone_nodes(ctx);
         for (message, flow) in self.all().filter_map(|one| one.poll(ctx, &client.product)) {
             if let Some(under) = ctx.lease.epoch {
@@ -120,15 +126,21 @@ impl Held {
         }
     }
 
-    fn follow_configuration(&mut self, ctx: &NodeContext<'_>, is_registrar: bool) {
+    fn follow_configuration(&mut self, ctx: &NodeContext<'_>, is_registrar: impl Fn(&Trunk) -> bool) {
         let trunks = ctx.view.all_of::<Trunk>(TenantId::PROVIDER);
-        let trunks = trunks.filter(|trunk| is_registrar && trunk.is_registering(ctx.view));
+        let trunks = trunks.filter(|trunk| trunk.is_registering(ctx.view) && is_registrar(trunk));
         let wanted: BTreeMap<&str, &Trunk> = trunks.map(|trunk| (trunk.name.as_str(), trunk)).collect();
         self.current.retain(|name, (registration, _)| {
             let stays = wanted.get(name.as_str()).copied().is_some_and(|trunk| registration.update(trunk));
             if !stays {
-                registration.end();
-                self.ending.push(registration.clone());
+                let trunk = ctx
+                    .view
+                    .find::<Trunk>(TenantId::PROVIDER, name)
+                    .filter(|one| one.is_registering(ctx.view));
+                if !trunk.is_some_and(|trunk| registration.is_continued_elsewhere(ctx, trunk)) {
+                    registration.end();
+                    self.ending.push(registration.clone());
+                }
                 set_gauge(name, false);
             }
             stays
@@ -172,15 +184,20 @@ impl Held {
     /// The command for a result that the replicated state does not have yet. All nodes route by that state.
     fn unreplicated_status(&self, view: &State) -> Option<Command> {
         self.current.iter().filter(|_| !legacy::keeps_registration_local(view)).find_map(
-            |(trunk, (_, status))| {
+            |(trunk, (registration, status))| {
                 let failure = match *status {
                     RegistrationStatus::Pending => return None,
                     RegistrationStatus::Registered => None,
                     RegistrationStatus::Failed(status) => Some(status),
                 };
                 let known = view.trunks.health().get(trunk).map(|health| health.registration_failure);
-                let is_news = known != Some(failure);
-                is_news.then(|| Command::SetTrunkRegistration { trunk: trunk.clone(), failure })
+                let flow =
+                    registration.confirmed_flow().filter(|_| !legacy::keeps_registered_flow_local(view));
+                let has_moved =
+                    flow.is_some_and(|flow| view.trunks.registered_flows().get(trunk) != Some(flow));
+                let command =
+                    || Command::SetTrunkRegistration { trunk: trunk.clone(), failure, flow: flow.cloned() };
+                (known != Some(failure) || has_moved).then(command)
             },
         )
     }

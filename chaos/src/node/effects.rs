@@ -134,7 +134,10 @@ impl Node {
                 self.dialogs.remove(&leg.into());
                 return;
             }
-            Effect::CloseMediaAfterHandover | Effect::AvoidAddress(_) | Effect::RecordName => return,
+            Effect::CloseMediaAfterHandover
+            | Effect::AvoidAddress(_)
+            | Effect::TakeoverRefused(_)
+            | Effect::RecordName => return,
             Effect::Record { .. }
             | Effect::RecordingEnded(_)
             | Effect::RecordingAbandoned(_)

@@ -332,7 +332,7 @@ impl From<Refusal> for Problem {
                 return Problem::new(ErrorCode::LimitReached, text).append_detail(&why);
             }
             Refusal::LimitReached { .. } => ErrorCode::LimitReached,
-            Refusal::TrunkFull(_) => ErrorCode::TrunkFull,
+            Refusal::TrunkFull(_) | Refusal::TrunkAtRate { .. } => ErrorCode::TrunkFull,
             Refusal::NoCredit => ErrorCode::InsufficientCredit,
             Refusal::SpendLimit(_) => ErrorCode::SpendLimitReached,
             Refusal::ClassNotAllowed(_) => ErrorCode::NumberClassBarred,

@@ -144,7 +144,7 @@ async fn statistics_do_not_change_a_tag() {
         "auth": {"username": "u", "password": "carrier-secret", "register": true}}]}))
         .await;
     let before = node.get("/v1/trunks/a").await;
-    let failed = Command::SetTrunkRegistration { trunk: "a".into(), failure: Some(403) };
+    let failed = Command::SetTrunkRegistration { trunk: "a".into(), failure: Some(403), flow: None };
     node.cluster
         .propose(Principal::Node(node.cluster.node_id()), None, failed)
         .await

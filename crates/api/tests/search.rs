@@ -145,7 +145,7 @@ async fn alerts_follow_their_cause_and_a_tenant_sees_only_its_own() {
     apply(&node, file).await;
     let trunk = async || node.get("/v1/trunks").await.body["items"][0].clone();
     let register = async |failure: Option<u16>| {
-        let command = Command::SetTrunkRegistration { trunk: "carrier".into(), failure };
+        let command = Command::SetTrunkRegistration { trunk: "carrier".into(), failure, flow: None };
         let principal = Principal::Node(node.cluster.node_id());
         node.cluster.propose(principal, None, command).await.unwrap().outcome.unwrap();
     };

@@ -151,6 +151,17 @@ pub enum ProcessorPlan {
         /// The clip to play.
         clip: Option<Clip>,
     },
+    /// Sends one end's audio to another, and a clip while that is silent.
+    Filler {
+        /// The source.
+        from: EndId,
+        /// The sink.
+        to: EndId,
+        /// The clip, or silence if there is none.
+        clip: Option<Clip>,
+        /// The clip returns after a long pause. Otherwise it plays only until the source is first heard.
+        resumes: bool,
+    },
     /// Detects DTMF, as RFC 4733 events or in-band tones.
     DtmfDetector {
         /// The end to listen to.
@@ -282,7 +293,14 @@ impl MediaPlan {
 
     /// Plays a clip to an end in place of any other audio.
     pub fn play_to(&mut self, end: EndId, clip: Clip) {
+        self.play(ProcessorPlan::Player { to: end, clip: Some(clip) });
+    }
+
+    /// Adds a player or a filler in place of any other audio for its end.
+    pub fn play(&mut self, player: ProcessorPlan) {
+        let Some(end) = player.plays_to() else { return };
         self.unlink(end);
+        self.processors.retain(|processor| processor.plays_to() != Some(end));
         for processor in &mut self.processors {
             if let ProcessorPlan::Participant { end: participant, hears, .. } = processor
                 && *participant == end
@@ -290,7 +308,7 @@ impl MediaPlan {
                 *hears = ListenMode::Nothing;
             }
         }
-        self.processors.push(ProcessorPlan::Player { to: end, clip: Some(clip) });
+        self.processors.push(player);
     }
 
     /// Removes the links and transcoders that feed an end.
@@ -304,7 +322,7 @@ impl MediaPlan {
     #[must_use]
     pub fn without_clips(mut self) -> Self {
         for processor in &mut self.processors {
-            if let ProcessorPlan::Player { clip, .. } = processor {
+            if let ProcessorPlan::Player { clip, .. } | ProcessorPlan::Filler { clip, .. } = processor {
                 *clip = None;
             }
         }
@@ -314,7 +332,8 @@ impl MediaPlan {
     /// The audio segments of all clips and recorded names.
     pub fn segments_mut(&mut self) -> impl Iterator<Item = &mut AudioSegment> {
         self.processors.iter_mut().flat_map(|processor| match processor {
-            ProcessorPlan::Player { clip: Some(clip), .. } => &mut clip.segments[..],
+            ProcessorPlan::Player { clip: Some(clip), .. }
+            | ProcessorPlan::Filler { clip: Some(clip), .. } => &mut clip.segments[..],
             ProcessorPlan::Participant { name, .. } => name.as_mut_slice(),
             _ => &mut [],
         })
@@ -323,6 +342,14 @@ impl MediaPlan {
     /// The end that is linked to `sink`.
     pub fn source_of(&self, sink: EndId) -> Option<EndId> {
         self.links.iter().rev().find(|link| link.to == sink).map(|link| link.from)
+    }
+}
+
+impl ProcessorPlan {
+    /// The end that gets the audio of a player or a filler.
+    pub fn plays_to(&self) -> Option<EndId> {
+        let (ProcessorPlan::Player { to, .. } | ProcessorPlan::Filler { to, .. }) = self else { return None };
+        Some(*to)
     }
 }
 

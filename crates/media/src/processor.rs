@@ -4,6 +4,7 @@
 mod call_recorder;
 mod dtmf;
 mod external;
+mod filler;
 mod inband_dtmf;
 mod jitter_buffer;
 mod participant;
@@ -145,6 +146,9 @@ pub(crate) trait Processor: Debug + Send {
 pub(crate) fn new(plan: &ProcessorPlan) -> Box<dyn Processor> {
     match plan {
         ProcessorPlan::Player { to, clip } => Box::new(player::Player::new(*to, clip.clone())),
+        ProcessorPlan::Filler { from, to, clip, resumes } => {
+            Box::new(filler::Filler::new(*from, player::Player::new(*to, clip.clone()), *resumes))
+        }
         ProcessorPlan::DtmfDetector { of } => Box::new(dtmf::DtmfDetector::new(*of)),
         ProcessorPlan::Participant { end, conference, says, hears, chimes, name } => Box::new(
             participant::Participant::new(*end, (conference.clone(), *says, *hears, *chimes), name.as_ref()),

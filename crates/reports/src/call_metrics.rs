@@ -119,6 +119,7 @@ impl CallMetrics {
         }
         for (trunk, channels) in trunks {
             gauge!("tandem_trunk_channels_active", "trunk" => trunk.to_owned()).set(channels);
+            counter!("tandem_takeover_refused_total", "trunk" => trunk.to_owned()).increment(0);
             for direction in [INBOUND, OUTBOUND] {
                 OUTCOMES.into_iter().for_each(|outcome| trunk_calls(trunk, direction, outcome).increment(0));
                 add_to_trunk(trunk, direction, 0, None);

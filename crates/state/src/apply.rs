@@ -136,8 +136,8 @@ impl State {
             Command::ReportAuthFailures { node_epoch, phones } => {
                 self.registrations.record_auth_failures(&self.common, &self.nodes, step, *node_epoch, phones)
             }
-            Command::SetTrunkRegistration { trunk, failure } => {
-                self.trunks.set_trunk_registration(&self.common, trunk, *failure)
+            Command::SetTrunkRegistration { trunk, failure, flow } => {
+                self.trunks.set_trunk_registration(&self.common, trunk, *failure, flow.as_ref())
             }
             Command::JoinInteraction { call, leg } => self.join_interaction(*call, *leg),
             Command::Commerce(action) => self.commerce_action(step, action),

@@ -424,6 +424,9 @@ pub enum Command {
         /// The SIP status of a failure.
         #[n(2)]
         failure: Option<u16>,
+        /// The flow of a registration that has succeeded.
+        #[n(3, since = 7)]
+        flow: Option<crate::Flow>,
     },
     /// Joins a call and its consultation call into one interaction, for an attended transfer.
     #[n(34, since = 3)]

@@ -252,6 +252,18 @@ pub enum Refusal {
     #[error("all channels of trunk {0} are in use")]
     #[n(28, since = 2)]
     TrunkFull(#[n(1)] String),
+    /// The trunk is at its `calls_per_second`. Another trunk may take the call, or this one after a wait.
+    #[error("trunk {trunk} is at its calls per second")]
+    #[n(39, since = 7)]
+    TrunkAtRate {
+        #[n(1)]
+        trunk: String,
+        /// The number of the first attempt that does not fit.
+        #[n(2)]
+        attempt: u32,
+        #[n(3)]
+        wait_ms: u64,
+    },
     /// The request contradicts the current state, for the given reason.
     #[error("{0}")]
     #[n(29, since = 3)]

@@ -5,14 +5,17 @@ pub(crate) mod demotion;
 pub(crate) mod health;
 mod index;
 pub mod legacy;
+mod rate;
+mod registered;
 pub(crate) mod sources;
 mod status;
 mod suspicion;
 pub(crate) mod trunk;
 
 use crate::config::{Common, Kind, Trunk};
-use crate::ids::TenantId;
+use crate::ids::{ClusterTime, TenantId};
 use crate::privacy::Person;
+use crate::registrations::Flow;
 use crate::tables::{Counts, OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 use tandem_encoding::Record;
 
@@ -27,6 +30,10 @@ subject_tables! {
         stored {
             /// Each trunk's recent call quality, by trunk name.
             14 health: OrdMap<String, TrunkHealth> => Owner::Provider,
+            /// The flow of each trunk's last successful registration, by trunk name.
+            35 registered_flows: OrdMap<String, Flow> => Owner::Provider,
+            /// When the last second's calls began on each trunk with `calls_per_second`, oldest first.
+            49 recent_calls: OrdMap<String, Vec<ClusterTime>> => Owner::Provider,
         }
         derived {
             /// Active calls on each trunk, inbound and outbound together.
@@ -39,6 +46,8 @@ impl Subject for Trunks {
     fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
         if change.removes(Kind::Trunk) {
             self.health.remove(change.key);
+            self.registered_flows.remove(change.key);
+            self.recent_calls.remove(change.key);
         }
     }
 
@@ -50,6 +59,7 @@ impl Subject for Trunks {
 
     fn shift_times(&mut self, _: &Common, by_ms: i64) {
         self.health.shift_times(by_ms);
+        self.recent_calls.shift_times(by_ms);
     }
 }
 

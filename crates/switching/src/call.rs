@@ -438,6 +438,7 @@ impl Machine for Call {
             self.emergency.poll_timeout(),
             self.dialling.early_audio_timer_ms(&self.legs),
             self.attempts.credit.poll_timeout(),
+            self.attempts.pacing.poll_timeout(),
             self.legs.held_invites.poll_timeout(),
             self.node_handover.pickup_timeout(),
             self.recorder.poll_timeout(),

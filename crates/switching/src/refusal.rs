@@ -30,10 +30,31 @@ pub fn should_try_next_carrier(status: u16) -> bool {
 /// Whether the `Reason` header reports congestion at the carrier rather than a busy callee (Q.850 class 2, resource
 /// unavailable).
 pub fn is_congested(message: &Message) -> bool {
-    let reasons = message.values(Header::Reason).filter(|reason| reason.trim_start().starts_with("Q.850"));
-    let causes =
-        reasons.filter_map(|reason| reason.split(';').find_map(|part| part.trim().strip_prefix("cause=")));
-    causes.into_iter().any(|cause| matches!(cause.trim(), "34" | "38" | "41" | "42" | "44" | "47"))
+    q850_causes(message).any(|cause| matches!(cause, 34 | 38 | 41 | 42 | 44 | 47))
+}
+
+/// The cause, if the `Reason` header is about the callee. Gateways send these with a 403 or a 5xx too (RFC 3398
+/// section 7.2.4.1).
+pub fn callees_cause(message: &Message) -> Option<Cause> {
+    q850_causes(message).find_map(|cause| match cause {
+        1 | 22 | 28 => Some(Cause::UnknownNumber),
+        17 => Some(Cause::Busy),
+        18..=20 => Some(Cause::NoAnswer),
+        16 | 21 => Some(Cause::Declined),
+        _ => None,
+    })
+}
+
+/// The Q.850 causes in the `Reason` headers (RFC 3326).
+pub fn q850_causes(message: &Message) -> impl Iterator<Item = u8> {
+    message.values(Header::Reason).filter_map(|reason| {
+        let mut parts = reason.split(';').map(str::trim);
+        parts.next().filter(|protocol| protocol.eq_ignore_ascii_case("Q.850"))?;
+        let (_, cause) = parts
+            .filter_map(|part| part.split_once('='))
+            .find(|(name, _)| name.trim().eq_ignore_ascii_case("cause"))?;
+        cause.trim().parse().ok()
+    })
 }
 
 /// The status to relay to the other leg for a response to an in-dialog request. Hop-by-hop responses (challenge,
@@ -79,6 +100,7 @@ pub fn weight(cause: Cause) -> u8 {
         | Cause::AdminHangup
         | Cause::NodeShutdown
         | Cause::NodeLost
+        | Cause::TakeoverRefused
         | Cause::Internal => 0,
     }
 }
@@ -107,7 +129,7 @@ pub fn q850(cause: Cause) -> u8 {
         | Cause::AccountCodeRequired
         | Cause::BelowCost => 21,
         Cause::NoMedia | Cause::MaxDuration | Cause::SessionExpired => 102,
-        Cause::NodeShutdown | Cause::NodeLost => 41,
+        Cause::NodeShutdown | Cause::NodeLost | Cause::TakeoverRefused => 41,
         Cause::Failed | Cause::Internal => 127,
     }
 }
@@ -115,7 +137,9 @@ pub fn q850(cause: Cause) -> u8 {
 /// The cause with which a call ends when the replicated state refuses its command.
 pub fn cause_of_refusal(refusal: &Refusal) -> Cause {
     match refusal {
-        Refusal::LimitReached { .. } | Refusal::TrunkFull(_) => Cause::LimitReached,
+        Refusal::LimitReached { .. } | Refusal::TrunkFull(_) | Refusal::TrunkAtRate { .. } => {
+            Cause::LimitReached
+        }
         Refusal::NoCredit | Refusal::PaymentRequired(_) => Cause::NoCredit,
         Refusal::Suspended => Cause::AccountSuspended,
         Refusal::SpendLimit(_) => Cause::SpendLimit,

@@ -304,7 +304,8 @@ impl Simulation {
             self.processes.values().flat_map(|process| process.node.owned().values()).map(|call| &call.media)
         {
             for processor in &session.plan.processors {
-                if let ProcessorPlan::Player { to, clip: Some(clip) } = processor
+                if let ProcessorPlan::Player { to, clip: Some(clip) }
+                | ProcessorPlan::Filler { to, clip: Some(clip), .. } = processor
                     && clip.segments.iter().any(|segment| segment.name.ends_with("hold-music"))
                 {
                     seen.hear_music.extend(self.trace_packet(&streams, session.encoded(*to)).listeners);

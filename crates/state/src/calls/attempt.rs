@@ -152,6 +152,10 @@ pub enum Cause {
     /// The tenant requires an account code and the user dialled none, or the code is not on the tenant's list.
     #[n(190, since = 5)]
     AccountCodeRequired,
+    /// The carrier refused the re-INVITE after a node's loss or drain. A party that hangs up during the outage can look
+    /// the same, so compare the count with the trunk's other takeovers.
+    #[n(191, since = 7)]
+    TakeoverRefused,
 }
 
 /// The media quality of an attempt, for the worse of the two directions.

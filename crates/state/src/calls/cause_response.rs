@@ -43,6 +43,7 @@ pub fn response_for(cause: Cause) -> CauseResponse {
         Cause::AdminHangup => answer(480, "Temporarily Unavailable", "admin_hangup"),
         Cause::NodeShutdown => later(503, "Service Unavailable", "node_shutdown", 1),
         Cause::NodeLost => later(503, "Service Unavailable", "node_lost", 1),
+        Cause::TakeoverRefused => later(503, "Service Unavailable", "takeover_refused", 1),
         Cause::Internal => later(503, "Service Unavailable", "internal", 5),
         Cause::NoCredit => answer(402, "Payment Required", "no_credit"),
         Cause::NoRate => answer(403, "Forbidden", "no_rate"),

@@ -260,6 +260,7 @@ pub(crate) fn validate_change(
     call.extend_paid_time(&change.paid_s);
     check_pbx_channels(&state.common, &state.calls, former, &call)?;
     state.trunks.check_trunk_channels(&state.common, &state.calls, former, &call, &legs)?;
+    state.trunks.check_call_rate(&state.common, former, &call, now)?;
     state.billing.check_credit(&state.common, &state.commerce, former, &mut call)?;
     Ok(ChangedCall { call, legs, removed_legs })
 }
@@ -301,6 +302,12 @@ pub(crate) fn store_changed(
     state.billing.count_calls_for_fraud(&state.common, &state.calls, step, &changed.call);
     state.billing.count_barred_attempts(&state.common, &state.calls, step, &changed.call);
     state.trunks.record_carrier_responses(&state.common, &state.calls, step, &changed.call);
+    state.trunks.count_call_starts(
+        &state.common,
+        state.calls.active.get(&changed.call.id),
+        &changed.call,
+        step.now,
+    );
     let mut call = changed.call;
     state.queues.sync_queue(&mut state.common, &state.calls, step, &mut call);
     state.conferences.sync_conference(

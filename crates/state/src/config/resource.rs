@@ -96,8 +96,9 @@ pub use crate::tenants::tenant::{DialRules, Limits, Tenant};
 pub use crate::tenants::token::Token;
 pub use crate::tenants::user::{RECOVERY_CODES, User, UserRole, is_password_hash};
 pub use crate::trunks::trunk::{
-    ClientCertificateChoice, Dialect, DialledIn, DirectRouting, EmergencyLocation, ForwardedCallerId,
-    FromUser, IdentityHeader, Network, NumberFormat, Proxy, QualityThresholds, Trunk, TrunkPreset,
+    Asserts, CallerIn, ClientCertificateChoice, Dialect, DialledIn, DialogHosts, DirectRouting,
+    EmergencyLocation, ForwardedCallerId, FromUser, IdentityHeader, Network, NumberFormat, Proxy,
+    QualityThresholds, Trunk, TrunkPreset, TrunkSource,
 };
 pub use crate::webhook::Webhook;
 

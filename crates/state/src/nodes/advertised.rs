@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use crate::ids::NodeId;
 use crate::nodes::{NodeRecord, Nodes};
 use crate::registrations::{Flow, Transport};
 
@@ -34,6 +35,19 @@ impl Nodes {
         self.records.values().find(|node| {
             (home == Some(node.id) || node.sip_addresses().any(|own| own == ip))
                 && node.sip_port(Transport::Udp) == port
+        })
+    }
+
+    /// The node and the UDP socket of a service address or of a node's SIP address, either of which may be the public
+    /// one of a NAT.
+    pub fn udp_socket_at(&self, address: IpAddr) -> Option<(NodeId, SocketAddr)> {
+        self.records.values().find_map(|node| {
+            let local = self.nat_of(node.id).and_then(|nat| nat.local_of(address)).unwrap_or(address);
+            let is_own = match self.service_addresses.get(&local) {
+                Some(service) => service.home == node.id,
+                None => node.sip_addresses().any(|own| own == address),
+            };
+            Some((node.id, SocketAddr::new(local, node.sip_port(Transport::Udp).filter(|_| is_own)?)))
         })
     }
 

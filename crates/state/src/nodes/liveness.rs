@@ -65,6 +65,11 @@ impl Nodes {
         address.map_or(entry.node, |address| address.holder)
     }
 
+    /// Whether the flow moves between nodes with its service address.
+    pub fn is_at_service_address(&self, flow: &Flow) -> bool {
+        !flow.is_connection() && self.service_addresses.contains_key(&flow.local.ip())
+    }
+
     /// Whether the node that serves a flow holds a lease.
     pub fn is_flow_up(&self, flow: &Flow) -> bool {
         !self.is_down(self.holder_of(flow))

@@ -22,6 +22,20 @@ fn short_channels(common: &Common, calls: &Calls, trunk: &Trunk) -> u32 {
     u32::try_from(attempts.filter(|attempt| attempt.trunk == trunk.name).count()).unwrap_or(u32::MAX)
 }
 
+/// The attempts that this version of a call begins on a trunk, or moves to another one.
+pub(super) fn new_attempts<'a>(
+    common: &'a Common,
+    former: Option<&'a Call>,
+    call: &'a Call,
+) -> impl Iterator<Item = &'a Attempt> {
+    let is_new = move |attempt: &&Attempt| {
+        let known = former.and_then(|former| former.attempts.get(&attempt.number));
+        attempt.answer.is_none() && known.is_none_or(|known| known.trunk != attempt.trunk)
+    };
+    let short = call.open_short_attempts().filter(|attempt| common.is_own_trunk(&attempt.trunk));
+    call.open_outbound_attempts().chain(short).filter(is_new)
+}
+
 impl Trunks {
     /// Checks that each trunk has a free channel for a new outbound attempt or an inbound call. Emergency calls are
     /// exempt.
@@ -36,12 +50,7 @@ impl Trunks {
         if legacy::predates_channel_limits(common) {
             return Ok(());
         }
-        let is_new = |attempt: &&Attempt| {
-            let known = former.attempts.get(&attempt.number);
-            attempt.answer.is_none() && known.is_none_or(|known| known.trunk != attempt.trunk)
-        };
-        let short = call.open_short_attempts().filter(|attempt| common.is_own_trunk(&attempt.trunk));
-        let out = call.open_outbound_attempts().chain(short).filter(is_new);
+        let out = new_attempts(common, Some(former), call);
         let out = out.filter(|attempt| !common.is_emergency(call.tenant, &attempt.to.number));
         // A leg that is added later comes from another call, which already had a channel for it.
         let inbound_trunks =

@@ -2,12 +2,10 @@
 //! ranks last for a while, and then single calls probe whether it has recovered.
 
 use crate::apply::ApplyStep;
-use crate::bounds::excerpt;
 use crate::calls::{Attempt, Call, Calls};
 use crate::config::{Common, QualityThresholds, Trunk};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
-use crate::outcome::{Outcome, Refusal, Reply};
 use crate::trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth, Trunks, legacy};
 
 /// The minimum number of calls from which a measure is judged.
@@ -146,42 +144,21 @@ impl Trunks {
         }
     }
 
-    /// The SIP status with which a trunk's registration last failed, if the trunk registers and has not since
-    /// succeeded.
-    pub fn registration_failure(&self, common: &Common, trunk: &str) -> Option<u16> {
-        let failure = self.health.get(trunk)?.registration_failure?;
-        common.find::<Trunk>(TenantId::PROVIDER, trunk)?.is_registering(common).then_some(failure)
-    }
-
-    pub(crate) fn set_trunk_registration(
-        &mut self,
-        common: &Common,
-        trunk: &str,
-        failure: Option<u16>,
-    ) -> Outcome {
-        if common.find::<Trunk>(TenantId::PROVIDER, trunk).is_none() {
-            return Err(Refusal::NoSuch(format!("trunk {}", excerpt(trunk))));
-        }
-        let health = TrunkHealth { registration_failure: failure, ..self.trunk_health(trunk) };
-        self.health.insert(trunk.to_owned(), health);
-        Ok(Reply::Done)
-    }
-
     /// Forgets the health of a trunk that is about to be changed, if the change may cure it: its past calls went to
     /// another address, or with other credentials, formats or thresholds.
     pub(crate) fn reset_trunk_health(&mut self, common: &Common, step: &mut ApplyStep<'_>, changed: &Trunk) {
         let Some(former) = common.find::<Trunk>(TenantId::PROVIDER, &changed.name) else { return };
-        let Trunk { prefixes, channels, rate_deck, weight, hours, brings, from, inbound_rate_deck, .. } =
-            former.clone();
+        let former_routing = former.clone();
         let is_routing_only = Trunk {
-            prefixes,
-            channels,
-            rate_deck,
-            weight,
-            hours,
-            brings,
-            from,
-            inbound_rate_deck,
+            prefixes: former_routing.prefixes,
+            channels: former_routing.channels,
+            rate_deck: former_routing.rate_deck,
+            weight: former_routing.weight,
+            hours: former_routing.hours,
+            brings: former_routing.brings,
+            from: former_routing.from,
+            inbound_rate_deck: former_routing.inbound_rate_deck,
+            caller_in: former_routing.caller_in,
             ..changed.clone()
         } == *former;
         if is_routing_only || legacy::keeps_registration_local(common) {

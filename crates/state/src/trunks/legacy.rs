@@ -15,4 +15,8 @@ crate::before_version! { 7:
     pub(super) fn blames_trunk_for_one_node;
     /// A PBX can have the SIP address of a node.
     pub(super) fn accepts_node_as_pbx;
+    /// The flow of a trunk's registration is not replicated.
+    pub fn keeps_registered_flow_local;
+    /// A call whose takeover a carrier refuses ends like one whose caller has hung up.
+    pub fn predates_takeover_refused;
 }

@@ -7,13 +7,17 @@ mod network;
 pub(crate) mod owner;
 mod proxy;
 mod quality;
+mod signalling;
 mod teams;
 
 pub use client_certificate::ClientCertificateChoice;
-pub use dialect::{Dialect, DialledIn, FromUser, IdentityHeader, NumberFormat, TrunkPreset};
+pub use dialect::{
+    Asserts, CallerIn, Dialect, DialledIn, FromUser, IdentityHeader, NumberFormat, TrunkPreset,
+};
 pub use network::Network;
 pub use proxy::Proxy;
 pub use quality::QualityThresholds;
+pub use signalling::{DialogHosts, TrunkSource};
 pub use teams::DirectRouting;
 
 use std::collections::BTreeMap;
@@ -135,7 +139,7 @@ pub struct Trunk {
     #[n(19, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub backup_proxies: Vec<String>,
-    /// Preset. The carrier's style, which gives the defaults for the number formats, `from_user` and `identity_header`.
+    /// Preset. The carrier's style, which gives the defaults for the number formats, the caller ID headers and `source`.
     /// Default: `e164`. Example: `"digits"`.
     #[n(20, since = 3)]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -232,6 +236,44 @@ pub struct Trunk {
     #[n(221, since = 6)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_certificate: Option<String>,
+    /// Source. The one address from which all SIP of the trunk leaves: `registered` for the socket that holds its
+    /// registration, or a service address or a node's SIP address. With `any`, the default, each node uses its own. If
+    /// omitted, an existing trunk keeps its setting. Example: `"registered"`.
+    #[n(222, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
+    /// Caller ID location. The header of an inbound INVITE with the number to present: `pai`, which is the default, or
+    /// `from`. If omitted, an existing trunk keeps its setting. Example: `"from"`.
+    #[n(223, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caller_in: Option<CallerIn>,
+    /// Asserted number. The number in the `identity_header`: the `presented` one, which is the default, or the tenant's
+    /// `own` DID. If omitted, an existing trunk keeps its setting. Example: `"own"`.
+    #[n(224, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub asserts: Option<Asserts>,
+    /// Add user=phone. Marks each URI with a phone number by `;user=phone`. If omitted, an existing trunk keeps its
+    /// setting.
+    #[n(225, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user_phone: Option<bool>,
+    /// From domain. The host in `From` of outbound calls, in place of `domain`. If omitted, an existing trunk keeps its
+    /// setting; `""` removes it. Example: `"sip.provider.example"`.
+    #[n(226, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from_domain: Option<String>,
+    /// Calls per second. The most outbound calls that start within a second, cluster-wide, up to 1000. A further call
+    /// takes the next trunk, or waits up to 2 s. Emergency calls count, but never wait. If omitted, an existing trunk
+    /// keeps its setting; 0 removes it. Example: `5`.
+    #[n(227, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub calls_per_second: Option<u32>,
+    /// Dialog hosts. The hosts that the carrier's `Record-Route` and `Contact` may send ACK, BYE and re-INVITE to: those
+    /// in `from`, which is the default, `any`, or only the `proxy`. If omitted, an existing trunk keeps its setting.
+    /// Example: `"any"`.
+    #[n(228, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dialog_hosts: Option<DialogHosts>,
 }
 
 /// How an INVITE carries the address of an emergency caller.
@@ -400,6 +442,7 @@ impl Resource for Trunk {
         }
         self.check_options()?;
         self.check_dialect()?;
+        self.check_signalling()?;
         self.check_client_certificate()?;
         let QualityThresholds { answered_percent, mos_x100, .. } = self.expected;
         if answered_percent.is_some_and(|percent| percent > 100) || mos_x100.is_some_and(|mos| mos > 450) {
@@ -419,6 +462,8 @@ impl Resource for Trunk {
     ) -> Result<(), ValidationError> {
         credentials::complete(&mut self.auth, former.and_then(|former| former.auth.as_ref()));
         self.complete_teams();
+        self.complete_dialect(former);
+        self.complete_signalling(former);
         crate::emergency::location::complete_name(
             &mut self.tenant,
             former.and_then(|one| one.tenant.as_ref()),
@@ -443,6 +488,7 @@ impl Resource for Trunk {
 
     fn check_against_state(&self, state: &crate::State, _: crate::TenantId) -> Result<(), ValidationError> {
         self.check_tenant(state)?;
+        self.check_source(state)?;
         super::sources::check_trunk(state, self)?;
         self.check_sbc_name(state)
     }

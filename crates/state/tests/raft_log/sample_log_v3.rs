@@ -26,7 +26,8 @@ fn raise() -> Vec<Proposal> {
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |seq: u64, command| at(seq * 1_000, vec![node_proposal(1, seq, command)]);
-    let registration = |trunk: &str, failure| Command::SetTrunkRegistration { trunk: trunk.into(), failure };
+    let registration =
+        |trunk: &str, failure| Command::SetTrunkRegistration { trunk: trunk.into(), failure, flow: None };
     let mut entries = vec![
         genesis(),
         at(2_000, raise()),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tandem_state::bounds::{ATTEMPTS_MAX, GROUP_ATTEMPTS_MAX};
 use tandem_state::{Attempt, AttemptEnd, Cause, ClusterTime, LegDirection, LegId, Party};
 
-use super::charging::Credit;
+use super::charging::{Credit, Pacing};
 use super::copy_on_write::CopyOnWrite;
 use super::flow::UNNUMBERED;
 use super::leg::Leg;
@@ -27,6 +27,7 @@ pub(super) struct Attempts {
     /// The caller's peer when the call ended.
     pub(super) last_peer: Option<LegId>,
     pub(super) credit: Credit,
+    pub(super) pacing: Pacing,
     /// The number of an attempt whose phone has redirected the call.
     redirected: Option<u32>,
     /// The highest attempt number.
@@ -44,6 +45,7 @@ impl Attempts {
             outage_ms: 0,
             last_peer: None,
             credit: Credit::default(),
+            pacing: Pacing::default(),
         }
     }
 }
@@ -363,6 +365,13 @@ impl Attempts {
         if let Some(carried) = self.response_of(legs, id) {
             carried.pdd_ms.get_or_insert(waited);
             line.iter().for_each(|line| line.record_rating(carried));
+        }
+    }
+
+    /// Records the status of a failure that concerns the callee.
+    pub(super) fn record_rejection(&mut self, legs: &mut Legs, id: LegId, status: u16) {
+        if let Some(carried) = self.of_trunk_leg(legs, id).and_then(Attempt::carrier) {
+            carried.rejected = Some(status);
         }
     }
 

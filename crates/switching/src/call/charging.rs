@@ -4,15 +4,17 @@
 //! [`Credit`] holds the state. This file connects it to the call's attempts and legs.
 
 mod credit;
+mod pacing;
 
 use tandem_state::{Attempt, CallChange, Cause, Charge, ClusterTime, LegId, Refusal, Reply};
 
 pub(super) use self::credit::Credit;
 use self::credit::{CreditAction, Outcome, lacks_credit};
+pub(super) use self::pacing::{Pacing, Retry};
 use super::attempts::Attempts;
 use super::leg::Leg;
 use super::legs::Legs;
-use super::{Call, Creation, Output, Proposal};
+use super::{Call, Creation, Output, Phase, Proposal};
 use crate::machine::Now;
 use crate::refusal;
 
@@ -144,7 +146,12 @@ impl Call {
 
     /// Sends the INVITEs whose reservation was committed, and fails the legs whose reservation was refused.
     pub(super) fn on_reservation_outcome(&mut self, now: Now, outcome: Outcome) {
-        if self.attempts.retry_shorter_reservation(outcome.as_ref())
+        let paced = self.dialling.pace(&mut self.legs, &mut self.attempts, now, &outcome);
+        if paced == Some(Retry::Later) {
+            return;
+        }
+        if paced.is_some()
+            || self.attempts.retry_shorter_reservation(outcome.as_ref())
             || self.fail_over_full_trunks(now, outcome.as_ref())
         {
             self.attempts.credit.withdraw_request();
@@ -175,6 +182,20 @@ impl Call {
     }
 
     pub(super) fn on_credit_timer(&mut self, now: Now) {
+        if self.attempts.pacing.take_due(now) {
+            match (self.legs.creation, matches!(self.legs.phase, Phase::Ending { .. } | Phase::Over)) {
+                (Creation::Pending, false) => self.legs.propose_creation(self.record().create_command()),
+                (Creation::Pending, true) => {
+                    self.legs.creation = Creation::Missing;
+                    self.propose_end_when_ready();
+                }
+                (_, false) => {
+                    self.attempts.credit.withdraw_request();
+                    self.attempts.propose_reservations(&mut self.legs);
+                }
+                (_, true) => {}
+            }
+        }
         match self.attempts.credit.handle_timeout(now) {
             Some(CreditAction::Extend(seconds)) => {
                 let paid_s = self

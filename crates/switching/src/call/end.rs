@@ -145,7 +145,7 @@ impl Call {
         }
         let is_end_urgent = self.legs.would_ring_again();
         let refusal = self.flow.position().and_then(FlowPosition::refused_with);
-        let cause = refusal.unwrap_or(cause);
+        let cause = refusal.unwrap_or_else(|| self.legs.blame_refused_takeover(cause));
         if refusal.is_some() || self.legs.caller.dialog.is_invited() {
             // The caller has received no 200, or only one for the refusal's prompt, so the call counts as unanswered.
             self.attempts.undo_answer();

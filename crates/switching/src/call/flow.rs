@@ -455,6 +455,13 @@ impl Call {
             return self.on_confirmation_dtmf(now, confirming, digit);
         }
         if self.legs.is_in_flow() && end == self.legs.caller.media.end {
+            let callee =
+                self.flow.early_callee(&self.legs, &self.dialling).filter(|callee| callee.has_own_codec());
+            if let Some(id) =
+                callee.map(|callee| callee.id).filter(|_| !self.dialling.is_early_audio_one_way())
+            {
+                self.legs.send_dtmf_in_media(id, digit);
+            }
             if let Some(running) = &mut self.flow.running {
                 running.position.allow_return(self.legs.info.tenant);
                 running.overflows.forget();

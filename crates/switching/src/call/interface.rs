@@ -271,6 +271,8 @@ pub enum Effect {
     EndMonitoring(CallId),
     /// This carrier address has failed: try other addresses first for a while.
     AvoidAddress(SocketAddr),
+    /// Count a call that ends because the carrier of this trunk has refused its takeover.
+    TakeoverRefused(String),
     /// Send a push notification, and reply with [`Input::Pushed`]. Report the phone's next registration with
     /// [`Input::PhoneWoke`].
     Push(Box<super::PushRequest>),

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use tandem_sip::dialog::{Dialog, DialogError};
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_state::{Cause, LegDirection, LegId, LegRecord, NodeId, Party};
+use tandem_state::{Cause, Flow, LegDirection, LegId, LegRecord, NodeId, Party};
 
 use super::features::confirmation::AnswerConfirmation;
 use super::media::LegMedia;
@@ -30,7 +30,7 @@ use super::{EndId, Output, Settings};
 use crate::endpoint::Request;
 use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
-use crate::routing::trunks::TrunkLine;
+use crate::routing::trunks::{TrunkLine, next_hop};
 use crate::routing::{Target, caller_id};
 
 pub(super) use acks::{AckTimer, Origin};
@@ -130,7 +130,8 @@ impl Leg {
         settings: &Settings,
     ) -> Result<Leg, DialogError> {
         let dialog = Dialog { local_cseq: CSEQ_BLOCK, ..Dialog::uas(&invite, &id.to_string())? };
-        let path = PeerPath::new(request_flow(&flow, &invite, &dialog.remote_target), sent_by);
+        let mut path = PeerPath::new(request_flow(&flow, &invite, &dialog.remote_target), sent_by);
+        path.detect_nat(&flow, &invite);
         let dialog = LegDialog::new(dialog, Stage::Invited { key, invite: invite.clone() });
         let mut leg = Leg::new(id, LegDirection::In, party, path, route, dialog, media);
         leg.party.withhold_if(caller_id::requests_privacy(&invite));
@@ -274,12 +275,29 @@ impl Leg {
         self.route.add(Feature::OwnCodecs);
     }
 
-    /// Puts the gateways that a carrier's 3xx names before the other routes. Returns false if there are none.
-    pub(super) fn accept_redirect(&mut self, response: &Message) -> bool {
+    /// The carrier's address at which our INVITE is.
+    fn present_target(&self) -> Target {
         let (flow, sent_by) = (self.path.flow().clone(), self.path.sent_by().to_owned());
         let plain = Target::new(flow, sent_by, self.dialog.remote_target.clone());
         let (srtp, has_channel_limit) = (self.route.has(Feature::Srtp), self.route.has_channel_limit());
-        let tried = Target { trunk_line: self.trunk().cloned(), srtp, has_channel_limit, ..plain };
+        Target { trunk_line: self.trunk().cloned(), srtp, has_channel_limit, ..plain }
+    }
+
+    /// Puts all addresses of the present trunk after the other routes.
+    pub(super) fn try_trunk_last(&mut self, trunk: &str) {
+        self.route.try_first(vec![self.present_target()]);
+        self.route.try_last(trunk);
+    }
+
+    /// The flow for a message of ours. Within a carrier's dialog, a request follows the route set.
+    pub(super) fn flow_for(&self, message: &Message, known: &Flow) -> Flow {
+        let line = self.trunk().filter(|_| self.path.follows_route_set() && !self.is_link());
+        line.and_then(|line| next_hop(line, known, message)).unwrap_or_else(|| known.clone())
+    }
+
+    /// Puts the gateways that a carrier's 3xx names before the other routes. Returns false if there are none.
+    pub(super) fn accept_redirect(&mut self, response: &Message) -> bool {
+        let tried = self.present_target();
         let targets = crate::routing::trunks::redirect_targets(&tried, &self.party.number, response);
         let has_any = !targets.is_empty();
         self.route.try_first(targets);

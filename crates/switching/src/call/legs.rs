@@ -270,13 +270,15 @@ impl Legs {
 
     /// Starts the transaction of a request on the path of leg `id`, if the request could be built.
     pub(in crate::call) fn send(&mut self, id: LegId, request: Option<Message>) {
-        let flow = self.find_leg(id).map(|leg| leg.path.flow().clone());
+        let flow =
+            self.find_leg(id).zip(request.as_ref()).map(|(leg, one)| leg.flow_for(one, leg.path.flow()));
         self.outputs.extend(request.zip(flow).map(|(message, flow)| Output::Request { message, flow }));
     }
 
     /// The same without a transaction, so that nothing is retransmitted.
     pub(in crate::call) fn send_once(&mut self, id: LegId, message: Option<Message>) {
-        let flow = self.find_leg(id).map(|leg| leg.path.flow().clone());
+        let flow =
+            self.find_leg(id).zip(message.as_ref()).map(|(leg, one)| leg.flow_for(one, leg.path.flow()));
         self.outputs.extend(message.zip(flow).map(|(message, flow)| Effect::Send { message, flow }.into()));
     }
 

@@ -100,7 +100,25 @@ impl Legs {
             return;
         };
         let Some(cause) = leg.dialog.pending_bye() else { return };
-        if leg.route.accept_challenge(message) { self.send_bye(id, cause) } else { self.on_bye_completed(id) }
+        // The trunk's source has moved, and the carrier no longer admits the former one.
+        let is_refused = leg.is_trunk() && message.status() == Some(403);
+        if leg.route.accept_challenge(message) || (is_refused && leg.path.turn_for_bye(false)) {
+            self.send_bye(id, cause)
+        } else {
+            self.on_bye_completed(id)
+        }
+    }
+
+    pub(super) fn on_bye_timeout(&mut self, id: LegId) {
+        let again = self.leg_mut(id).filter(|leg| leg.is_trunk()).and_then(|leg| {
+            let was_routed =
+                leg.ack(0, None).is_some_and(|any| leg.flow_for(&any, leg.path.flow()) != *leg.path.flow());
+            leg.dialog.pending_bye().filter(|_| leg.path.turn_for_bye(was_routed))
+        });
+        match again {
+            Some(cause) => self.send_bye(id, cause),
+            None => self.on_bye_completed(id),
+        }
     }
 
     pub(super) fn on_bye_completed(&mut self, id: LegId) {

@@ -28,14 +28,17 @@ pub(crate) fn request_flow(flow: &Flow, request: &Message, contact: &str) -> Flo
     if flow.is_connection() {
         return flow.clone();
     }
-    let via = request.via_top();
-    let is_behind_nat =
-        !via.is_from(flow.remote.ip()) || via.port.unwrap_or(DEFAULT_PORT) != flow.remote.port();
     let contact = address_of(contact).filter(|address| address.ip() == flow.remote.ip());
     match contact {
-        Some(remote) if !is_behind_nat => Flow { remote, ..flow.clone() },
+        Some(remote) if !is_behind_nat(flow, request) => Flow { remote, ..flow.clone() },
         Some(_) | None => flow.clone(),
     }
+}
+
+/// Whether a UDP request has come from another address than its `Via` names.
+pub(crate) fn is_behind_nat(flow: &Flow, request: &Message) -> bool {
+    let via = request.via_top();
+    !via.is_from(flow.remote.ip()) || via.port.unwrap_or(DEFAULT_PORT) != flow.remote.port()
 }
 
 /// The socket address of a URI whose host is an IP address.

@@ -17,7 +17,7 @@ use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
 use crate::failover::authority::request_origin;
 use crate::features::linked_calls::is_loopback_flow;
-use crate::routing;
+use crate::routing::{self, trunks};
 
 /// Whether Tandem could have sent an INVITE to this host: it has a phone of the answering extension, or is a carrier.
 /// Nothing is sent to other hosts.
@@ -80,6 +80,9 @@ impl Endpoint {
         dialog.local_cseq = call::last_cseq(cseq) - 1;
         let bye = via(dialog.request(Method::Bye).header(Header::Reason, "Q.850;cause=41"), "");
         if let (Ok(ack), Ok(bye)) = (ack, bye) {
+            let senders = ctx.view.index().trunks.at_source(flow.remote.ip());
+            let line = senders.first().and_then(|trunk| trunks::restored_trunk_line(ctx.view, &trunk.name));
+            let flow = line.and_then(|line| trunks::next_hop(&line, &flow, &ack)).unwrap_or(flow);
             for message in [ack, bye] {
                 self.emit(Output::Send { flow: flow.clone(), bytes: message.bytes().clone() });
             }

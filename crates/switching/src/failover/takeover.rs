@@ -21,7 +21,7 @@ use crate::endpoint::dialog::DialogId;
 use crate::features::{linked_calls, monitoring, scheduled_call};
 use crate::machine::Machine;
 use crate::routing::feature_codes::{self, FeatureCode};
-use crate::routing::reconnect::{path_of_binding, path_over, signalling_paths};
+use crate::routing::reconnect::{path_of_binding, path_over, signalling_paths, source_flow};
 use crate::routing::trunks::{self, TrunkLine};
 use crate::routing::{self, Phone, Target, caller_id};
 
@@ -446,6 +446,23 @@ pub fn on_flow_node_back(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Ve
     let by_it = leg_flows
         .filter(|(_, flow)| flow.transport == Transport::Udp && ctx.view.nodes.holder_of(flow) == node);
     by_it.map(|(leg, flow)| Input::Reachable { leg, path: path_over(ctx.view, flow) }).collect()
+}
+
+/// The inputs for a call when a trunk's registration has moved to another socket. For a dialog whose own flow is up,
+/// the new one is only a guess.
+pub fn on_trunk_source_moved(ctx: &NodeContext<'_>, call: &Call, trunk: &str) -> Vec<Input> {
+    let moved = |leg: &call::Leg| {
+        let phone = leg.phone();
+        let source =
+            source_flow(ctx.view, &phone).filter(|source| phone.trunk == trunk && source != phone.flow)?;
+        let replicated = ctx.view.calls.legs().get(&leg.id).map(|record| &record.flow);
+        let is_guess = replicated == Some(phone.flow) && ctx.view.nodes.is_flow_up(phone.flow);
+        Some(Input::Reachable {
+            leg: leg.id,
+            path: SignallingPath { is_guess, ..path_over(ctx.view, &source) },
+        })
+    };
+    call.legs_in_use().filter_map(moved).collect()
 }
 
 /// The inputs for a call when a phone has registered: its legs that await a target refresh use the new flow.

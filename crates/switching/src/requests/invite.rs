@@ -393,6 +393,7 @@ impl RequestHandler {
             options,
             invite: Some((invite, flow)),
             source: None,
+            own_did: None,
             own_calls: &[],
         };
         let routed = trunks::route_for_caller(ctx, user.tenant, caller, &dialled.number);

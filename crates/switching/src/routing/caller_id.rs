@@ -11,7 +11,7 @@
 //!
 //! An [emergency call](super::emergency) presents its callback number instead.
 //!
-//! A trunk's [`Dialect`] can change the number format, the user in `From` and the identity header.
+//! A trunk's [`Dialect`] can change the number format, `From`, the identity header and the number in it.
 //!
 //! Extension numbers are never presented externally. A phone's own `P-Asserted-Identity`, `Diversion` and
 //! `History-Info` headers are ignored.
@@ -69,6 +69,8 @@ pub(crate) struct Caller<'a> {
     pub(crate) is_private: bool,
     /// The caller ID that a PBX asserts, which is one of its own numbers.
     pub(crate) asserted_number: Option<&'a str>,
+    /// The tenant's DID, if the carrier wants it asserted in place of the presented number.
+    pub(crate) own_did: Option<&'a Party>,
     /// The extension's PIN, if it needs one, has been entered or will be requested.
     pub(crate) is_pin_verified: bool,
     /// A user has dialled the number, so the tenant's rule for account codes applies.
@@ -92,29 +94,50 @@ pub(crate) fn outbound(host: &str, called: &str, trunk: &Trunk, caller: Caller<'
     let first = forwarded_caller(trunk, caller);
     let (presented, forwarder) = (first.or(own), own.filter(|_| first.is_some()));
     let number = |party: &Party| NumberingPlan::of(&trunk.country).format(&party.number, format);
-    let uri = |party: &Party| format!("<sip:{}@{host}>", number(party));
+    let user_phone = user_parameter(trunk);
+    let uri = |party: &Party| format!("<sip:{}@{host}{user_phone}>", number(party));
     let diverters =
         forwarder.map(|own| diversion::for_carrier(caller.diversions, &own.number)).unwrap_or_default();
     let diverter = |one: &Diversion, headers: &str| {
-        format!("<sip:{}@{host}{headers}>", NumberingPlan::of(&trunk.country).format(&one.number, format))
+        format!(
+            "<sip:{}@{host}{user_phone}{headers}>",
+            NumberingPlan::of(&trunk.country).format(&one.number, format)
+        )
     };
     let history =
         diverters.iter().map(|one| diverter(one, if one.is_private { "?Privacy=history" } else { "" }));
     let shown = presented.filter(|_| !is_private);
     let account = trunk.auth.as_ref().filter(|_| from_user == FromUser::Username);
-    let user = account.map(|auth| escape_user(&auth.username).into_owned()).or_else(|| shown.map(number));
+    let from_host = trunk.from_domain.as_deref().unwrap_or(host);
+    let from = match (account, shown) {
+        (Some(auth), _) => format!("sip:{}@{from_host}", escape_user(&auth.username)),
+        (None, Some(party)) => format!("sip:{}@{from_host}{user_phone}", number(party)),
+        // A carrier that knows its customer by that domain needs it in a withheld call too.
+        (None, None) if trunk.from_domain.is_some() => format!("sip:anonymous@{from_host}"),
+        (None, None) => anonymous().uri,
+    };
     let name = shown.map_or_else(|| anonymous().name, |party| party.name.clone());
-    let identity =
-        |header| presented.filter(|_| [header, IdentityHeader::Both].contains(&identity_header)).map(uri);
+    let identity = |header| {
+        caller
+            .own_did
+            .or(presented)
+            .filter(|_| [header, IdentityHeader::Both].contains(&identity_header))
+            .map(uri)
+    };
     OutboundCallerId {
-        caller: user.map_or_else(anonymous, |user| Identity { name, uri: format!("sip:{user}@{host}") }),
+        caller: Identity { name, uri: from },
         asserted: identity(IdentityHeader::Pai),
         preferred: identity(IdentityHeader::Ppi),
         is_private,
         diversion: diversion::header(&diverters, |one| diversion::value(&diverter(one, ""), one)),
         history: forwarder
-            .map(|_| diversion::history_info(history.chain([format!("<sip:{called}@{host}>")]))),
+            .map(|_| diversion::history_info(history.chain([format!("<sip:{called}@{host}{user_phone}>")]))),
     }
+}
+
+/// The parameter of a URI whose user is a phone number (RFC 3261 section 19.1.1), if the carrier wants it.
+pub(super) fn user_parameter(trunk: &Trunk) -> &'static str {
+    if trunk.dialect().user_phone { ";user=phone" } else { "" }
 }
 
 /// The external caller of a forwarded call, if the trunk presents that caller.

@@ -38,8 +38,13 @@ pub struct Phone<'a> {
 pub fn signalling_paths(ctx: &NodeContext<'_>, tenant: TenantId, phone: &Phone<'_>) -> Vec<SignallingPath> {
     // A connection that this node has lost fails at once, and the next path is tried.
     let (view, flow) = (ctx.view, phone.flow);
-    let moves = !flow.is_connection() && view.nodes.service_addresses().contains_key(&flow.local.ip());
+    let moves = view.nodes.is_at_service_address(flow);
     let lasts = (flow.node != ctx.here.node || flow.is_connection() || moves) && is_up(view, flow);
+    if let Some(source) = source_flow(view, phone) {
+        // A dialog stays with a former holder that still runs, because the carrier may know it by that address.
+        let former = Some(flow).filter(|flow| is_up(view, flow) && **flow != source);
+        return former.into_iter().chain([&source]).map(|flow| path_over(view, flow)).collect();
+    }
     let connect = || match phone.trunk {
         _ if lasts => None,
         "" => teams::reconnect(ctx, tenant, flow).or_else(|| connect_to_phone(ctx, Some(tenant), phone)),
@@ -55,6 +60,11 @@ pub fn signalling_paths(ctx: &NodeContext<'_>, tenant: TenantId, phone: &Phone<'
         }
     }
     paths
+}
+
+/// The flow from the source of a carrier's trunk, if it has one.
+pub(crate) fn source_flow(view: &State, phone: &Phone<'_>) -> Option<Flow> {
+    trunks::source::flow_in_place_of(view, view.find(TenantId::PROVIDER, phone.trunk)?, phone.flow)
 }
 
 /// The path that a new registration of the peer's extension gives. A phone that has reconnected has another port.

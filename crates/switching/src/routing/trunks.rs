@@ -3,13 +3,16 @@
 
 mod inbound;
 mod lcr;
+mod next_hop;
 mod outbound;
 mod redirect;
 mod registration;
+pub(crate) mod source;
 
 pub use inbound::{InboundCall, identify_inbound};
 pub(crate) use inbound::{called_did, inbound_parties};
 pub(crate) use lcr::{SkipReason, TrunkCandidate, candidates, is_full};
+pub(crate) use next_hop::next_hop;
 pub(crate) use outbound::reroute;
 pub(crate) use redirect::redirect_targets;
 pub use registration::{NO_RESPONSE, RegistrationStatus, TrunkRegistration, contested_interval_ms};
@@ -24,7 +27,7 @@ use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_state::bounds::truncate;
 use tandem_state::calls::legacy;
-use tandem_state::config::{CallOptions, Login, Network, Number, Proxy, Trunk};
+use tandem_state::config::{Asserts, CallOptions, DialogHosts, Login, Network, Number, Proxy, Trunk};
 use tandem_state::numbers::barring;
 use tandem_state::numbers::service;
 use tandem_state::{CarrierRate, CarrierResponse, Cause, Charge, Flow, Party, State, TenantId, Transport};
@@ -81,6 +84,9 @@ pub struct TrunkLine {
     pub(crate) redirects_left: u8,
     /// Without RFC 4733 events, the carrier gets DTMF as tones.
     pub(crate) takes_tones: bool,
+    pub(crate) dialog_hosts: DialogHosts,
+    /// The replicated state knows [`Cause::TakeoverRefused`].
+    pub(crate) names_refused_takeover: bool,
     pub stir: routing::stir::StirLine,
     pub(crate) emergency: Option<routing::emergency::EmergencyLine>,
 }
@@ -217,28 +223,62 @@ pub(super) fn targets(
     (charge, carrier_rate): (Option<&Charge>, Option<&CarrierRate>),
 ) -> Vec<Target> {
     let number = called_number(trunk, &to.number);
-    let stir = routing::stir::outbound(ctx, tenant, trunk, &to.number, caller);
+    let own_did = own_did(ctx.view, tenant, caller).filter(|_| trunk.dialect().asserts == Asserts::Own);
+    // A verifier compares the signature with the asserted number.
+    let signed = own_did.as_ref().map_or(caller, |own| Caller { own: Some(own), original: None, ..caller });
+    let stir = routing::stir::outbound(ctx, tenant, trunk, &to.number, signed);
+    let (caller, user_phone) =
+        (Caller { own_did: own_did.as_ref(), ..caller }, caller_id::user_parameter(trunk));
     let forwarded = caller_id::forwarded_caller(trunk, caller).map_or("", |first| first.number.as_str());
-    let target = |(proxy, hop): (Proxy<'_>, Hop)| {
+    let target = |(proxy, flow): (Proxy<'_>, Flow)| {
         let (host, port) = (domain(trunk, &proxy), proxy.port.filter(|_| trunk.domain.is_empty()));
         let port = port.map(|port| format!(":{port}")).unwrap_or_default();
         let trunk_line = Arc::new(TrunkLine {
             caller_id: caller_id::outbound(&host, &number, trunk, caller),
-            called: format!("sip:{number}@{host}"),
+            called: format!("sip:{number}@{host}{user_phone}"),
             charge: charge.cloned(),
             carrier_rate: carrier_rate.cloned().map(Box::new),
             rated_from: own_number(caller).to_owned(),
             forwarded_origin: truncate(forwarded, FORWARDED_ORIGIN_MAX).to_owned(),
             account_code: caller.options.account_code.unwrap_or_default().to_owned(),
             stir: stir.clone(),
-            ..trunk_line(trunk)
+            ..trunk_line(ctx.view, trunk)
         });
-        let flow = flow_for(ctx, hop, proxy.host, is_emergency)?;
         let sent_by = routing::sent_by(ctx.view, &flow);
-        let uri = format!("sip:{number}@{host}{port}{}", transport_parameter(hop.transport));
-        Some(Target { srtp: trunk.srtp, trunk_line: Some(trunk_line), ..Target::new(flow, sent_by, uri) })
+        let uri = format!("sip:{number}@{host}{port}{}{user_phone}", transport_parameter(flow.transport));
+        Target { srtp: trunk.srtp, trunk_line: Some(trunk_line), ..Target::new(flow, sent_by, uri) }
     };
-    hops(ctx, trunk).into_iter().filter_map(target).collect()
+    ways(ctx, trunk, is_emergency).into_iter().map(target).collect()
+}
+
+/// The caller ID if it is a DID of the tenant, or else the tenant's main number.
+fn own_did(view: &State, tenant: TenantId, caller: Caller<'_>) -> Option<Party> {
+    let presented = view.find::<Number>(tenant, own_number(caller)).map(|did| did.number.as_str());
+    let number = presented.or_else(|| tandem_state::numbers::caller_id::main_number(view, tenant))?;
+    Some(Party { number: number.to_owned(), name: String::new() })
+}
+
+/// The flows to a trunk's addresses, in order. A carrier may take calls only at the server that has the registration.
+/// An emergency call also tries this node's own socket, because the holder of the trunk's source may just have failed.
+fn ways<'a>(ctx: &NodeContext<'_>, trunk: &'a Trunk, is_emergency: bool) -> Vec<(Proxy<'a>, Flow)> {
+    let mut hops = hops(ctx, trunk);
+    let registrar = ctx.view.trunks.registered_flow(trunk).map(|flow| flow.remote);
+    hops.sort_by_key(|(_, hop)| Some(hop.address) != registrar);
+    let own =
+        |(proxy, hop): &(Proxy<'a>, Hop)| Some((*proxy, flow_for(ctx, *hop, proxy.host, is_emergency)?));
+    let usual = |way: &(Proxy<'a>, Hop)| {
+        let sourced =
+            source::flow_to(ctx.view, trunk, way.1).filter(|_| ctx.local.may_reach_carriers(is_emergency));
+        sourced.map(|flow| (way.0, flow)).or_else(|| own(way))
+    };
+    let mut ways: Vec<_> = hops.iter().filter_map(usual).collect();
+    if is_emergency && trunk.source().is_some() {
+        let is_new = |(_, flow): &(Proxy<'a>, Flow)| ways.iter().all(|(_, known)| known != flow);
+        let direct: Vec<_> = hops.iter().filter_map(own).filter(is_new).collect();
+        let at = if ctx.local.has_recent_quorum_contact() { ways.len() } else { 0 };
+        ways.splice(at..at, direct);
+    }
+    ways
 }
 
 /// The called number as the carrier wants it in a URI. An emergency number has no format or prefix.
@@ -267,8 +307,8 @@ fn transport_parameter(transport: Transport) -> String {
 
 /// Builds an OPTIONS ping for each address of a trunk, with the dialog ID that identifies its response.
 pub fn pings(ctx: &NodeContext<'_>, trunk: &Trunk, product: &str) -> Vec<(DialogId, Message, Flow)> {
-    let ping = |(proxy, hop): (Proxy<'_>, Hop)| {
-        let (flow, dialog) = (flow(ctx, hop, proxy.host)?, DialogId::from(ctx.generate_leg_id()));
+    let ping = |(proxy, flow): (Proxy<'_>, Flow)| {
+        let dialog = DialogId::from(ctx.generate_leg_id());
         let teams_name = TeamsLine::of(trunk).map(|line| line.sent_by(&flow));
         let sent_by = teams_name.unwrap_or_else(|| routing::sent_by(ctx.view, &flow));
         let uri = format!("sip:{}", proxy.uri_host());
@@ -285,7 +325,7 @@ pub fn pings(ctx: &NodeContext<'_>, trunk: &Trunk, product: &str) -> Vec<(Dialog
             .header(Header::UserAgent, product);
         Some((dialog, message.build().ok()?, flow))
     };
-    hops(ctx, trunk).into_iter().filter_map(ping).collect()
+    ways(ctx, trunk, false).into_iter().filter_map(ping).collect()
 }
 
 /// The addresses of all of a trunk's proxies, in order.
@@ -356,11 +396,13 @@ fn outbound_caller_id(view: &State, tenant: TenantId, from: &Party) -> Option<Pa
 
 /// The trunk settings for a leg that was taken over.
 pub fn restored_trunk_line(view: &State, trunk: &str) -> Option<Arc<TrunkLine>> {
-    view.find::<Trunk>(TenantId::PROVIDER, trunk).map(|trunk| Arc::new(trunk_line(trunk)))
+    view.find::<Trunk>(TenantId::PROVIDER, trunk).map(|trunk| Arc::new(trunk_line(view, trunk)))
 }
 
-fn trunk_line(trunk: &Trunk) -> TrunkLine {
+fn trunk_line(view: &State, trunk: &Trunk) -> TrunkLine {
     TrunkLine {
+        dialog_hosts: trunk.dialog_hosts.unwrap_or_default(),
+        names_refused_takeover: !tandem_state::trunks::legacy::predates_takeover_refused(view),
         trunk: trunk.name.clone(),
         auth: trunk.auth.clone(),
         codecs: trunk.codecs.clone(),
@@ -393,6 +435,8 @@ impl TrunkLine {
             early_media_ms: None,
             redirects_left: 0,
             takes_tones: false,
+            dialog_hosts: DialogHosts::default(),
+            names_refused_takeover: false,
             stir: Default::default(),
             emergency: None,
         }

@@ -39,7 +39,7 @@ fn blame(state: &State, cdr: &Cdr) -> Option<Blame> {
     let (is_outbound, has_trunk) = (cdr.direction == CallDirection::Outbound, !cdr.trunk.is_empty());
     let by_number = || if is_outbound && is_domestic(state, cdr) { Blame::Provider } else { Blame::Unclear };
     match cdr.cause {
-        Cause::Internal | Cause::NodeLost => Some(Blame::Provider),
+        Cause::Internal | Cause::NodeLost | Cause::TakeoverRefused => Some(Blame::Provider),
         _ if cdr.answer.is_some() => None,
         Cause::Unreachable | Cause::Failed => Some(Blame::Provider),
         Cause::Forbidden if is_outbound && has_trunk => Some(Blame::Provider),

@@ -15,6 +15,10 @@ use super::{Trunk, ValidationError};
 /// - `national`: numbers are written as they are dialled in the trunk's `country`.
 /// - `account_pai`: `From` has the account's user name, and `P-Asserted-Identity` has the caller ID.
 /// - `account_ppi`: `From` has the account's user name, and `P-Preferred-Identity` has the caller ID.
+/// - `uk`: `From` has the presentation number and `P-Asserted-Identity` the network number, in both directions. It sets
+///   `caller_in: from`, `asserts: own` and `user_phone`.
+/// - `single_pbx`: the carrier expects one PBX. It sets `asserts: own`, `user_phone` and, if the trunk registers,
+///   `source: registered`.
 /// - `teams`: Microsoft Teams Direct Routing. It sets the proxies, source addresses, SRTP and pings, and needs `teams`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -33,6 +37,10 @@ pub enum TrunkPreset {
     AccountPpi,
     #[n(7, since = 4)]
     Teams,
+    #[n(8, since = 7)]
+    Uk,
+    #[n(9, since = 7)]
+    SinglePbx,
 }
 
 /// How a carrier writes a number. The examples are for +442079460000 on a trunk with `country: "44"`.
@@ -94,6 +102,30 @@ pub enum IdentityHeader {
     None,
 }
 
+/// The header of an inbound call with the number to present. `pai` is `P-Asserted-Identity`, or `From` without one.
+/// With `from`, no tenant sees the network number in `P-Asserted-Identity`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum CallerIn {
+    #[default]
+    #[n(1)]
+    Pai,
+    #[n(2)]
+    From,
+}
+
+/// The number in the identity header of an outbound call. `own` is the caller ID if it is a DID of the tenant, and
+/// otherwise the tenant's main number.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Asserts {
+    #[default]
+    #[n(1)]
+    Presented,
+    #[n(2)]
+    Own,
+}
+
 /// A trunk's dialect, with its preset applied.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Dialect {
@@ -104,6 +136,9 @@ pub struct Dialect {
     pub inbound: Option<NumberFormat>,
     pub from_user: FromUser,
     pub identity_header: IdentityHeader,
+    pub caller_in: CallerIn,
+    pub asserts: Asserts,
+    pub user_phone: bool,
 }
 
 impl TrunkPreset {
@@ -111,6 +146,7 @@ impl TrunkPreset {
         let usual = Dialect::default();
         let all = |format| Dialect { called: Some(format), caller: format, inbound: Some(format), ..usual };
         let account = |identity_header| Dialect { from_user: FromUser::Username, identity_header, ..usual };
+        let strict = Dialect { asserts: Asserts::Own, user_phone: true, ..usual };
         match self {
             TrunkPreset::E164 | TrunkPreset::Teams => usual,
             TrunkPreset::Digits => all(NumberFormat::Digits),
@@ -118,6 +154,8 @@ impl TrunkPreset {
             TrunkPreset::National => all(NumberFormat::National),
             TrunkPreset::AccountPai => account(IdentityHeader::Pai),
             TrunkPreset::AccountPpi => account(IdentityHeader::Ppi),
+            TrunkPreset::Uk => Dialect { caller_in: CallerIn::From, ..strict },
+            TrunkPreset::SinglePbx => strict,
         }
     }
 }
@@ -131,7 +169,21 @@ impl Trunk {
             inbound: self.inbound_format.or(preset.inbound),
             from_user: self.from_user.unwrap_or(preset.from_user),
             identity_header: self.identity_header.unwrap_or(preset.identity_header),
+            caller_in: self.caller_in.unwrap_or(preset.caller_in),
+            asserts: self.asserts.unwrap_or(preset.asserts),
+            user_phone: self.user_phone.unwrap_or(preset.user_phone),
         }
+    }
+
+    /// Keeps the settings that older clients omit, and stores none that only repeats the preset.
+    pub(super) fn complete_dialect(&mut self, former: Option<&Trunk>) {
+        let preset = self.preset.map(TrunkPreset::dialect).unwrap_or_default();
+        self.caller_in = self.caller_in.or_else(|| former?.caller_in).filter(|own| *own != preset.caller_in);
+        self.asserts = self.asserts.or_else(|| former?.asserts).filter(|own| *own != preset.asserts);
+        self.user_phone =
+            self.user_phone.or_else(|| former?.user_phone).filter(|own| *own != preset.user_phone);
+        let known = former.and_then(|former| former.from_domain.as_ref());
+        crate::emergency::location::complete_name(&mut self.from_domain, known);
     }
 
     pub(super) fn check_dialect(&self) -> Result<(), ValidationError> {
@@ -150,11 +202,15 @@ impl Trunk {
             ));
         }
         let is_host = |byte: u8| byte.is_ascii_alphanumeric() || b"-.".contains(&byte);
-        if self.domain.len() > 253 || !self.domain.bytes().all(is_host) {
-            return Err(ValidationError::new(
-                "domain",
-                reason!(BadHost, "must be a host name without a port, such as example.com"),
-            ));
+        for (field, host) in
+            [("domain", self.domain.as_str()), ("from_domain", self.from_domain.as_deref().unwrap_or(""))]
+        {
+            if host.len() > 253 || !host.bytes().all(is_host) {
+                return Err(ValidationError::new(
+                    field,
+                    reason!(BadHost, "must be a host name without a port, such as example.com"),
+                ));
+            }
         }
         Ok(())
     }

@@ -21,6 +21,8 @@ pub(in crate::call) struct Credit {
     requested: Vec<u32>,
     /// INVITEs that wait for their reservation.
     held: Vec<(LegId, Output)>,
+    /// The unreserved attempts that the next proposal leaves out.
+    postponed: Vec<u32>,
     paid: Option<PaidTime>,
     /// Why the last extension was refused.
     exhausted: Option<Cause>,
@@ -71,6 +73,12 @@ impl Credit {
     /// Notes that the next proposal asks for all missing reservations.
     pub(super) fn request_all(&mut self) {
         self.requested.clone_from(&self.unreserved);
+        self.requested.retain(|number| !self.postponed.contains(number));
+    }
+
+    /// Leaves an attempt out until the others are settled. False if no other is requested.
+    pub(super) fn postpone(&mut self, attempt: u32) -> bool {
+        self.requested.iter().any(|other| *other != attempt).then(|| self.postponed.push(attempt)).is_some()
     }
 
     /// Forgets the pending proposal, so that a changed one can follow.
@@ -81,6 +89,7 @@ impl Credit {
     /// Ends the pending proposal. If credit was short, only its last attempt fails: the others are requested again.
     pub(super) fn settle(&mut self, outcome: &Outcome) {
         let mut settled = std::mem::take(&mut self.requested);
+        self.postponed.clear();
         if lacks_credit(outcome.as_ref()) {
             settled = settled.pop().into_iter().collect();
         }

@@ -24,6 +24,8 @@ use crate::routing::Phone;
 const BUSY_DELAY_MS: u64 = 250;
 /// How long the re-INVITE is deferred after a 200 that the phone may not have received before.
 const AFTER_ANSWER_DELAY_MS: u64 = 200;
+/// The retries of a re-INVITE that a carrier refuses. They take 7 s, in which a trunk's new holder registers.
+const REFUSED_RETRIES: u32 = 3;
 /// A transport failure is treated as this status (RFC 3261 section 8.1.3.1).
 const UNAVAILABLE: u16 = 503;
 
@@ -140,6 +142,9 @@ impl OfferAnswer {
         path: SignallingPath,
     ) {
         let Some(leg) = legs.leg_mut(id) else { return };
+        if leg.is_trunk() && (path.is_guess || !leg.refresh.needs_path()) {
+            return leg.path.keep_spare(path);
+        }
         // Teams does not register, so the new path is that of another phone of its extension.
         if leg.is_teams() || !leg.refresh.needs_path() || !leg.path.add(path) {
             return;
@@ -208,6 +213,25 @@ impl Legs {
         self.find_leg(id).is_some_and(|leg| leg.refresh.is_sent_as(cseq))
     }
 
+    /// Whether a carrier keeps refusing this node's media address, although no other party still uses the former one.
+    fn has_lost_audio_to_refusal(&self, id: LegId) -> bool {
+        let is_final = |leg: &Leg| leg.refresh.is_refused() && leg.refresh.tries() >= REFUSED_RETRIES;
+        self.bridged_legs().all(|leg| if leg.id == id { is_final(leg) } else { leg.refresh.has_moved() })
+    }
+
+    /// The cause with which the call ends. What follows from a carrier's refusal of its takeover is named after that.
+    pub(in crate::call) fn blame_refused_takeover(&mut self, cause: Cause) -> Cause {
+        let follows = matches!(
+            cause,
+            Cause::NormalClearing | Cause::NoMedia | Cause::Unreachable | Cause::TakeoverRefused
+        );
+        let refuser =
+            self.bridged_legs().find(|leg| follows && leg.refresh.is_refused()).and_then(Leg::trunk);
+        let Some(trunk) = refuser.map(|line| line.trunk.clone()) else { return cause };
+        self.emit(Effect::TakeoverRefused(trunk));
+        Cause::TakeoverRefused
+    }
+
     /// The legs whose target refresh has not succeeded yet.
     pub(in crate::call) fn legs_awaiting_refresh(&self) -> impl Iterator<Item = &Leg> {
         let talking = self.is_answered();
@@ -232,6 +256,9 @@ impl Call {
         if leg.meets_demand(message) {
             leg.refresh.defer(now.steady_ms);
             return self.offers.send_due_refreshes(&mut self.legs, now);
+        }
+        if !is_optional {
+            leg.note_refused_takeover(status);
         }
         let (lacks_ack, delay_ms) = (leg.acks.awaited().is_some(), leg.delay_after_answer_ms());
         match status {
@@ -270,6 +297,7 @@ impl Call {
                 }
                 self.set_media();
             }
+            _ if self.legs.has_lost_audio_to_refusal(id) => self.finish(now, Cause::TakeoverRefused),
             _ => {
                 let after_s = message.header(Header::RetryAfter).and_then(|text| text.trim().parse().ok());
                 self.legs.leg_mut(id).into_iter().for_each(|leg| leg.retry_refresh(now, after_s));
@@ -397,6 +425,22 @@ impl Leg {
     /// The payload type of the RTP keep-alives that this leg is sent, if it gets any.
     pub(in crate::call) fn keepalive(&self) -> Option<PayloadType> {
         self.refresh.has_moved().then(|| self.negotiated_payload().map(crate::call::media::payload)).flatten()
+    }
+
+    /// Notes a carrier's refusal of a takeover's re-INVITE, and turns to another path for the next try. If only the
+    /// flow was lost, the audio goes on, so that only the end of the dialog counts.
+    fn note_refused_takeover(&mut self, status: u16) {
+        let Some(line) = self.trunk().filter(|_| status >= 400 && !matches!(status, 408 | 491 | 500)) else {
+            return;
+        };
+        let is_takeover =
+            self.refresh.offers_new_media() || (status == 481 && self.refresh.cut_off_at_ms().is_some());
+        if line.names_refused_takeover && is_takeover {
+            self.refresh.note_refusal();
+        }
+        if status == 403 {
+            self.path.leave();
+        }
     }
 
     fn retry_refresh(&mut self, now: Now, after_s: Option<u64>) {

@@ -187,6 +187,9 @@ impl Call {
             let mut leg = restore_leg(taken, end, block);
             let own = invite.as_ref().filter(|invite| invite.call_id() == leg.dialog.call_id);
             leg.party.withhold_if(own.is_some_and(caller_id::requests_privacy));
+            if let Some(invite) = own.filter(|_| leg.direction == LegDirection::In) {
+                leg.path.detect_nat(&leg.path.flow().clone(), invite);
+            }
             leg
         };
         let mut caller = restore(caller, EndId(0));
@@ -411,6 +414,9 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
     record.dialog.local_cseq = block;
     let mut leg = Leg::restored(record, Route::inbound(trunk_line, false), (end, media), epoch);
     leg.set_takes_tones(takes_tones);
+    if leg.is_trunk() && !leg.is_link() {
+        leg.session.offer_again();
+    }
     leg.invite.number(block);
     leg.path.replace(paths);
     leg.path.set_teams(teams);

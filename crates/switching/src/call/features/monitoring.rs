@@ -62,10 +62,7 @@ impl MediaPlanner<'_> {
                 own.for_each(|end| end.dtmf_payload_type = leg.dtmf_payload_type());
             }
             let (end, is_agent) = (leg.media.end, leg.party.number == monitoring.agent);
-            let hears_supervisor = plan
-                .processors
-                .iter()
-                .any(|node| matches!(node, ProcessorPlan::Player { to, .. } if *to == end));
+            let hears_supervisor = plan.processors.iter().any(|node| node.plays_to() == Some(end));
             let hears = match monitoring.mode {
                 _ if hears_supervisor => ListenMode::Nothing,
                 MonitorMode::Barge => ListenMode::All,

@@ -1,12 +1,28 @@
 //! Answers the caller for a call flow, handles its offers, and plans its media.
 
+use tandem_callflow::Forwarding;
+use tandem_media::plan::Link;
+
 use super::*;
 use crate::call::leg::Origin;
 use crate::call::legs::Due;
 use crate::call::media::SdpText;
 use crate::call::media::plan::MediaPlanner;
+use crate::call::signalling::dial::Dialling;
 
 impl FlowRunner {
+    /// The callee whose early media an answered caller gets. In a queue or a group, the caller waits for anybody, and
+    /// must not hear one member's network.
+    pub(in crate::call) fn early_callee<'a>(&self, legs: &'a Legs, dialling: &Dialling) -> Option<&'a Leg> {
+        let is_direct = self.position().is_some_and(|position| {
+            !position.is_at_queue() && position.step_forwarding() != Forwarding::Group
+        });
+        let mut ringing = legs.callees.iter().filter(|leg| leg.is_open_attempt());
+        let only = ringing.next().filter(|_| is_direct && ringing.next().is_none())?;
+        (matches!(legs.phase, Phase::Dialling { .. }) && dialling.early_media_leg() == Some(only.id))
+            .then_some(only)
+    }
+
     /// The media session with the caller is established: starts the playback.
     pub(in crate::call) fn on_media_established(&mut self, legs: &mut Legs, now: Now) {
         let Some(running) = &mut self.running else { return };
@@ -61,7 +77,27 @@ impl MediaPlanner<'_> {
         let ends = [end].into_iter().chain(confirming).collect();
         // The receiver of a long page is silent; a fax has timers of its own (ITU-T T.30).
         let detect_media_timeout = !self.legs.caller.holds() && !is_wired;
-        Some(MediaPlan { ends, processors, detect_media_timeout, ..MediaPlan::default() })
+        let mut plan = MediaPlan { ends, processors, detect_media_timeout, ..MediaPlan::default() };
+        if let Some(callee) = self.flow.early_callee(self.legs, self.dialling) {
+            self.add_early_media(&mut plan, callee, running.clip.clone());
+        }
+        Some(plan)
+    }
+
+    /// Lets an answered caller hear a callee's early media in place of the ringback, and talk to it.
+    fn add_early_media(&self, plan: &mut MediaPlan, callee: &Leg, ringback: Option<Clip>) {
+        let (near, far) = (self.legs.caller.media.end, callee.media.end);
+        plan.ends.push(EndPlan { payloads: callee.payloads(), ..callee.end_plan() });
+        if self.legs.caller.has_own_codec() && callee.has_own_codec() {
+            plan.play(ProcessorPlan::Filler { from: far, to: near, clip: ringback, resumes: false });
+            plan.processors.push(ProcessorPlan::Transcoder { from: near, to: far });
+        } else {
+            plan.processors.retain(|processor| processor.plays_to() != Some(near));
+            plan.links.extend([Link { from: far, to: near }, Link { from: near, to: far }]);
+        }
+        if self.dialling.is_early_audio_one_way() {
+            plan.unlink(far);
+        }
     }
 }
 

@@ -6,6 +6,7 @@ use tandem_state::Cause;
 
 use crate::call::signalling::messages::reason;
 use crate::machine::Now;
+use crate::refusal;
 
 /// The timeout for any response to an INVITE, even 100 Trying. It allows four transmissions over UDP.
 const RESPONSE_TIMEOUT_MS: u64 = 5_000;
@@ -22,6 +23,8 @@ pub(in crate::call) struct OwnInvite {
     deadline_ms: u64,
     /// It has got a provisional response above 100 Trying.
     is_ringing: bool,
+    /// One of those was a 180, so the callee's phone has rung.
+    has_alerted: bool,
     /// The last `RSeq` for which we sent a PRACK, by the To tag of each fork.
     last_rseqs: Vec<(String, u32)>,
     /// The To tags of other forks that also answered and were sent BYE.
@@ -38,7 +41,7 @@ impl OwnInvite {
     /// leg's first.
     pub(in crate::call) fn begin(&mut self, now: Now, invite: Message) -> bool {
         self.start_timer(now);
-        self.is_ringing = false;
+        (self.is_ringing, self.has_alerted) = (false, false);
         self.last_rseqs.clear();
         self.message.replace(invite).is_none()
     }
@@ -85,6 +88,19 @@ impl OwnInvite {
 
     pub(in crate::call) fn note_provisional(&mut self, response: &Message) {
         self.is_ringing |= response.status() > Some(100);
+        self.has_alerted |= response.status() == Some(180);
+    }
+
+    /// The cause of a failure with which the callee, and not the carrier, has ended a call that was ringing. Another
+    /// route would only call that person again.
+    pub(in crate::call) fn refusal_by_callee(&self, response: &Message) -> Option<Cause> {
+        let lacks_reason = refusal::q850_causes(response).next().is_none();
+        let cause = refusal::callees_cause(response).or(match response.status() {
+            Some(403) if self.has_alerted && lacks_reason => Some(Cause::Declined),
+            Some(408) => Some(Cause::NoAnswer),
+            _ => None,
+        });
+        cause.filter(|_| self.is_ringing)
     }
 
     pub(in crate::call) fn is_ringing(&self) -> bool {

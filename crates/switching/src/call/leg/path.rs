@@ -1,11 +1,13 @@
 //! The path of a leg's requests to its peer.
 
 use std::collections::VecDeque;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
+use tandem_sip::message::Message;
 use tandem_state::Flow;
 
+use crate::endpoint::nat;
 use crate::routing::teams::TeamsLine;
 
 /// A signalling path to a leg's peer: a flow and its local address.
@@ -25,12 +27,67 @@ pub(in crate::call) struct PeerPath {
     others: VecDeque<SignallingPath>,
     /// Set if the peer is Microsoft Teams, which must get Tandem's FQDN in Via and Contact on every path.
     teams: Option<Arc<TeamsLine>>,
+    /// Only the address that the peer sends from reaches it.
+    is_behind_nat: bool,
+    /// The host that a carrier's route set names has failed, so requests go to the path's own address.
+    avoids_route_set: bool,
+    /// The peer's 2xx that has come again since our ACK last changed its way, by its CSeq.
+    repeated_2xx: Option<u32>,
+    /// Our BYE has had its second way.
+    has_repeated_bye: bool,
 }
 
 impl PeerPath {
     pub(super) fn new(flow: Flow, sent_by: String) -> PeerPath {
         let current = SignallingPath { flow, sent_by, is_guess: false };
-        PeerPath { current, others: VecDeque::new(), teams: None }
+        PeerPath {
+            current,
+            others: VecDeque::new(),
+            teams: None,
+            is_behind_nat: false,
+            avoids_route_set: false,
+            repeated_2xx: None,
+            has_repeated_bye: false,
+        }
+    }
+
+    /// A `Via` with a host name, as a carrier's proxy may have, shows nothing.
+    pub(in crate::call) fn detect_nat(&mut self, flow: &Flow, request: &Message) {
+        let has_address = request.via_top().host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+        self.is_behind_nat = has_address && !flow.is_connection() && nat::is_behind_nat(flow, request);
+    }
+
+    pub(super) fn follows_route_set(&self) -> bool {
+        !self.is_behind_nat && !self.avoids_route_set
+    }
+
+    /// One lost ACK is usual. After two, the next takes the other way.
+    pub(in crate::call) fn on_repeated_2xx(&mut self, cseq: u32) {
+        if self.repeated_2xx.take() == Some(cseq) {
+            self.avoids_route_set = !self.avoids_route_set;
+        } else {
+            self.repeated_2xx = Some(cseq);
+        }
+    }
+
+    /// Turns to another way for a BYE that has failed, once. A carrier bills until it gets one.
+    pub(in crate::call) fn turn_for_bye(&mut self, was_routed: bool) -> bool {
+        let has_way = was_routed || !self.others.is_empty();
+        let turns = has_way && !std::mem::replace(&mut self.has_repeated_bye, true);
+        turns.then(|| self.rotate()).is_some()
+    }
+
+    /// Keeps a path for when the one in use fails.
+    pub(in crate::call) fn keep_spare(&mut self, path: SignallingPath) {
+        self.others.retain(|known| known.flow != path.flow);
+        self.others.push_front(SignallingPath { is_guess: false, ..path });
+    }
+
+    /// Turns to the next path if there is one, because the peer refuses requests over this one.
+    pub(in crate::call) fn leave(&mut self) {
+        if !self.others.is_empty() {
+            self.rotate();
+        }
     }
 
     pub(in crate::call) fn set_teams(&mut self, line: Option<Arc<TeamsLine>>) {
@@ -93,6 +150,8 @@ impl PeerPath {
     pub(in crate::call) fn rotate(&mut self) {
         if let Some(next) = self.others.pop_front() {
             self.others.push_back(std::mem::replace(&mut self.current, next));
+        } else {
+            self.avoids_route_set = !self.avoids_route_set;
         }
         self.use_teams_name();
     }

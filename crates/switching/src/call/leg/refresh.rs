@@ -26,6 +26,8 @@ pub(in crate::call) struct Refresh {
     cut_off_at_ms: Option<u64>,
     /// The CSeq number of the last one that was sent.
     last_cseq: u32,
+    /// A carrier has refused that of a takeover, and accepted none since.
+    is_refused: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -174,7 +176,20 @@ impl Refresh {
 
     /// The phone has this node's Contact.
     pub(in crate::call) fn on_retargeted(&mut self) {
-        self.cut_off_at_ms = None;
+        (self.cut_off_at_ms, self.is_refused) = (None, false);
+    }
+
+    /// Whether the peer has yet to accept the media address of its call's new owner.
+    pub(in crate::call) fn offers_new_media(&self) -> bool {
+        self.media == MediaMove::Offered
+    }
+
+    pub(in crate::call) fn note_refusal(&mut self) {
+        self.is_refused = true;
+    }
+
+    pub(in crate::call) fn is_refused(&self) -> bool {
+        self.is_refused
     }
 
     pub(in crate::call) fn on_flow_lost(&mut self, now: Now, ago_ms: u64) {

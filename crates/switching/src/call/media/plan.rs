@@ -146,9 +146,18 @@ impl MediaPlanner<'_> {
             self.report_unmapped_dtmf(&mut plan, callee);
         }
         if is_bridged && self.legs.caller.holds() != callee.holds() {
-            let waits = if callee.holds() { &self.legs.caller } else { callee };
+            let (holds, waits) =
+                if callee.holds() { (callee, &self.legs.caller) } else { (&self.legs.caller, callee) };
             self.set_payloads(&mut plan, callee);
-            plan.play_to(waits.media.end, music_on_hold());
+            let (from, to) = (holds.media.end, waits.media.end);
+            // A phone may leave its microphone open, but what a trunk or another call sends is meant to be heard.
+            let is_heard =
+                (holds.is_trunk() || holds.is_link()) && plan.end(from).is_some_and(|end| end.may_send);
+            if !is_heard {
+                plan.play_to(to, music_on_hold());
+            } else if waits.has_own_codec() {
+                plan.play(ProcessorPlan::Filler { from, to, clip: Some(music_on_hold()), resumes: true });
+            }
         }
         if let Some(monitoring) = self.monitoring.as_ref().filter(|_| is_bridged) {
             self.set_payloads(&mut plan, callee);

@@ -56,6 +56,7 @@ impl Legs {
                 one.is_bye_sent = true;
                 let left = leg.fork_ack_and_bye(&invite, &sent_by, message, nth, Cause::Cancelled);
                 if let Some((ack, bye)) = left {
+                    let flow = leg.flow_for(&ack, &flow);
                     self.emit(Effect::Send { message: ack, flow: flow.clone() });
                     if !is_bye_sent && !is_in_use {
                         self.emit(Output::Request { message: bye, flow });

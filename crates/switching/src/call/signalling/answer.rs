@@ -45,6 +45,7 @@ impl Legs {
         if leg.acks.owed() == Some(cseq) {
             return;
         }
+        leg.path.on_repeated_2xx(cseq);
         let ack = leg.acks.sent_for(cseq).or_else(|| leg.ack(cseq, None));
         self.send_once(id, ack);
     }

@@ -9,6 +9,7 @@ use tandem_sip::sdp::own::Preference;
 use tandem_state::{CallEvent, Cause, Command, LegId, Refusal, Reply};
 
 use crate::call::attempts::Attempts;
+use crate::call::charging::Retry;
 use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::features::transfer::Transfers;
 use crate::call::leg::{Feature, Leg, SignallingPath, Stage};
@@ -85,6 +86,12 @@ impl Legs {
     fn go_on_without_target(&mut self, cause: Cause) {
         let rings = self.callees.iter().any(Leg::is_open_attempt);
         self.request(if rings { Due::TargetLeft } else { Due::DialFailed(cause) });
+    }
+
+    /// Proposes the call's creation again, after a refusal that has been dealt with.
+    pub(in crate::call) fn propose_creation(&mut self, command: Command) {
+        self.held_invites.note_proposed();
+        self.emit(Effect::Propose { kind: Proposal::Create, command: Box::new(command) });
     }
 
     /// Proposes the ringing state once the delay has passed and the call's record exists.
@@ -230,7 +237,7 @@ impl Dialling {
         while dialling && legs.callees.get_mut(index).is_some_and(Leg::fail_over) {
             attempts.record_trunk(legs, id);
             if self.send_invite(legs, attempts, now, index) {
-                self.early_media_leg = self.early_media_leg.filter(|early| *early != id);
+                self.forget_early_media(legs, id);
                 attempts.propose_reservations(legs);
                 return true;
             }
@@ -369,7 +376,7 @@ impl Dialling {
         let open = leg.is_open_attempt();
         leg.failed = Some(cause).filter(|_| open);
         legs.terminate_leg(id);
-        self.early_media_leg = self.early_media_leg.filter(|early| *early != id);
+        self.forget_early_media(legs, id);
         if !open || !matches!(legs.phase, Phase::Dialling { .. }) {
             return legs.complete_if_done();
         }
@@ -448,13 +455,16 @@ impl Call {
         }
         let is_dialling = matches!(self.legs.phase, Phase::Dialling { .. });
         let is_ending = matches!(self.legs.phase, Phase::Ending { .. });
+        let paced = self.dialling.pace(&mut self.legs, &mut self.attempts, now, &outcome);
+        if paced == Some(Retry::Later) {
+            return;
+        }
         if is_dialling
-            && (self.attempts.retry_shorter_reservation(outcome.as_ref())
+            && (paced.is_some()
+                || self.attempts.retry_shorter_reservation(outcome.as_ref())
                 || self.fail_over_full_trunks(now, outcome.as_ref()))
         {
-            let command = Box::new(self.record().create_command());
-            self.legs.held_invites.note_proposed();
-            return self.legs.emit(Effect::Propose { kind: Proposal::Create, command });
+            return self.legs.propose_creation(self.record().create_command());
         }
         self.legs.creation = match &outcome {
             Some(Ok(_)) => Creation::Created,

@@ -3,7 +3,7 @@
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
-use tandem_state::{Attempt, Cause, Flow, LegId};
+use tandem_state::{Cause, Flow, LegId};
 
 use crate::call::Call;
 use crate::call::leg::{Leg, Origin, Stage};
@@ -37,7 +37,7 @@ impl Call {
     fn on_invite_rejected(&mut self, now: Now, id: LegId, status: u16, message: &Message) {
         let Call { dialling, legs, attempts, .. } = self;
         let Some(leg) = legs.find_leg(id) else { return };
-        let (is_trunk, has_rung) = (leg.is_trunk(), leg.invite.is_ringing());
+        let (is_trunk, by_callee) = (leg.is_trunk(), leg.invite.refusal_by_callee(message));
         let (is_host_down, has_replaces) = (status == 503 && leg.is_teams(), leg.route.replaces().is_some());
         if is_host_down {
             legs.avoid_address(id);
@@ -57,11 +57,11 @@ impl Call {
             return;
         }
         let cause = refusal::cause_of_status(status);
-        // A 408 from a carrier after ringing means no answer, not a route failure.
-        if is_trunk && has_rung && status == 408 {
-            return dialling.on_target_failed(legs, attempts, now, id, Cause::NoAnswer);
-        }
         if is_trunk && (refusal::should_try_next_carrier(status) || refusal::is_congested(message)) {
+            if let Some(cause) = by_callee.filter(|_| status >= 400) {
+                attempts.record_rejection(legs, id, status);
+                return dialling.on_target_failed(legs, attempts, now, id, cause);
+            }
             if status == 503 {
                 legs.avoid_address(id);
             }
@@ -71,9 +71,7 @@ impl Call {
             }
         } else if status >= 400 || !self.follow_redirect(now, id, message) {
             let Call { dialling, legs, attempts, .. } = self;
-            if let Some(carried) = attempts.of_trunk_leg(legs, id).and_then(Attempt::carrier) {
-                carried.rejected = Some(status);
-            }
+            attempts.record_rejection(legs, id, status);
             legs.carrier_rejection = CarrierRejection::of(message).filter(|_| is_trunk);
             match status {
                 ..600 => dialling.on_target_failed(legs, attempts, now, id, cause),
@@ -112,7 +110,7 @@ impl Call {
             ),
             Method::Info => self.info_relay.complete(&mut self.legs, id, cseq, status),
             Method::Options => self.legs.on_ping_timeout(now, id, cseq),
-            Method::Bye => self.legs.on_bye_completed(id),
+            Method::Bye => self.legs.on_bye_timeout(id),
             Method::Invite if self.legs.is_pending_refresh(id, cseq) => {
                 self.offers.on_refresh_timeout(&mut self.legs, now, id);
                 self.follow_up(now);

@@ -27,6 +27,8 @@ pub(in crate::call) struct SessionTimers {
     is_required: bool,
     /// The initial INVITE offers one.
     is_offered: bool,
+    /// A previous owner may have had one running, so our requests offer one until the peer has responded.
+    is_unknown: bool,
 }
 
 /// A negotiated session timer.
@@ -83,10 +85,16 @@ impl SessionTimers {
         self.is_offered = true;
     }
 
+    /// Makes the re-INVITE of a takeover offer a timer.
+    pub(in crate::call) fn offer_again(&mut self) {
+        self.is_unknown = true;
+    }
+
     /// The `Session-Expires` and `Min-SE` of our INVITE or UPDATE. Within a dialog they keep the interval and the
     /// refresher, and repeat the peer's minimum (section 7.4).
     pub(in crate::call) fn headers(&self, is_initial: bool) -> (Option<String>, Option<String>) {
-        let is_wanted = self.is_required || self.min_se.is_some() || (is_initial && self.is_offered);
+        let is_wanted =
+            self.is_required || self.min_se.is_some() || self.is_unknown || (is_initial && self.is_offered);
         let expires = match self.running {
             Some(timer) => {
                 let refresher = if timer.refresh_ms.is_some() { "uac" } else { "uas" };
@@ -110,6 +118,7 @@ impl SessionTimers {
 
     /// Starts or refreshes the timer from the peer's 2xx.
     pub(in crate::call) fn on_2xx(&mut self, now: Now, answer: &Message) {
+        self.is_unknown = false;
         self.running = session_expires(answer).map(|session_expires| {
             SessionTimer::new(now, session_expires.seconds, session_expires.refresher != Some("uas"))
         });

@@ -23,6 +23,7 @@ impl Leg {
     /// flow of that path is of no use to a dialog that has the other one.
     pub(in crate::call) fn follow_flow(&mut self, flow: Flow, request: &Message) {
         if !(self.is_teams() && relay::has_other_path(request, &self.dialog.route_set)) {
+            self.path.detect_nat(&flow, request);
             self.path.follow(flow);
         }
     }

@@ -97,6 +97,10 @@ pub(super) fn plan_in_detail(of: &MediaPlan) -> Vec<String> {
 
 fn node(node: &ProcessorPlan) -> String {
     match node {
+        ProcessorPlan::Filler { from, to, clip, .. } => {
+            let names = clip.iter().flat_map(|clip| &clip.segments).map(|segment| segment.name.as_str());
+            format!("passes {} to {}, or plays {}", from.0, to.0, names.collect::<Vec<_>>().join("+"))
+        }
         ProcessorPlan::Player { clip: Some(clip), .. } => {
             let names: Vec<&str> = clip.segments.iter().map(|source| source.name.as_str()).collect();
             format!(", plays {}{}", names.join(" and "), if clip.repeats { " again and again" } else { "" })
@@ -214,6 +218,7 @@ pub(super) fn effect(effect: &Effect) -> String {
         Effect::CountPackets(end) => format!("count the packets of end {}", end.0),
         Effect::ForwardHangUp(cause) => format!("pass on the hang-up: {cause:?}"),
         Effect::AvoidAddress(address) => format!("avoid: {address}"),
+        Effect::TakeoverRefused(trunk) => format!("takeover refused: {trunk}"),
         Effect::Emergency(call) => format!("report emergency call: {:?}", call.failure),
         Effect::Push(push) => format!("push to {}: {} {}", push.leg, push.from.number, push.from.name),
         Effect::UnregisterLeg(leg) => format!("forget {leg}"),

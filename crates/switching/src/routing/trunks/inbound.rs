@@ -8,7 +8,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
-use tandem_state::config::{DialledIn, Number, NumberTarget, Tenant, Trunk, check_e164};
+use tandem_state::config::{CallerIn, DialledIn, Number, NumberTarget, Tenant, Trunk, check_e164};
 use tandem_state::numbers::dial_plan::is_internal;
 use tandem_state::{Party, State, TenantId};
 
@@ -67,7 +67,7 @@ pub fn identify_inbound(view: &State, source: IpAddr, invite: &Message) -> Optio
     let called = did(trunk).unwrap_or_default();
     let stir = crate::routing::stir::inbound(view, trunk, invite);
     Some(InboundCall {
-        trunk_line: Arc::new(TrunkLine { called, stir, ..trunk_line(trunk) }),
+        trunk_line: Arc::new(TrunkLine { called, stir, ..trunk_line(view, trunk) }),
         call: parties(trunk),
     })
 }
@@ -185,14 +185,15 @@ pub(crate) fn inbound_parties(view: &State, trunk: &Trunk, invite: &Message) -> 
     Some((User { tenant, domain, party }, called.clone()))
 }
 
-/// The caller of an inbound call, from `P-Asserted-Identity` (RFC 3325) or else `From`. A withheld number is hidden
+/// The caller of an inbound call, from `P-Asserted-Identity` (RFC 3325) or `From`. A withheld number is hidden
 /// from the tenant too.
 fn caller_of(trunk: &Trunk, invite: &Message) -> Party {
     if caller_id::requests_privacy(invite) {
         return Party { number: "anonymous".to_owned(), name: String::new() };
     }
     let asserted = invite.values(Header::PAssertedIdentity).find_map(|value| NameAddr::parse(value).ok());
-    let from = asserted.unwrap_or_else(|| invite.from());
+    let from =
+        asserted.filter(|_| trunk.dialect().caller_in == CallerIn::Pai).unwrap_or_else(|| invite.from());
     let number = Uri::parse(from.uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
     let number = number.filter(|number| !number.is_empty() && number.bytes().all(is_valid_user_byte));
     let number = number.unwrap_or_else(|| "anonymous".to_owned());

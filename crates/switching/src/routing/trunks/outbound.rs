@@ -135,7 +135,7 @@ fn trunk_target(
     let to = Party { number: external.number.clone(), name: String::new() };
     let priced = rating::carriers_number(ctx.view, tenant, external);
     let hops_of = |trunk: &Trunk| {
-        let has_channel_limit = trunk.channels.is_some();
+        let has_channel_limit = trunk.limits_calls();
         let charge = if trunk.tenant.is_some() { own.as_ref() } else { charge };
         let rate = rating::carrier_rate(ctx, tenant, trunk, as_presented(trunk, caller, &priced));
         let hops = targets(ctx, false, (tenant, trunk), &to, caller, (charge, rate.as_ref())).into_iter();

@@ -84,7 +84,7 @@ mod tests {
         let trunk: Trunk =
             serde_json::from_str(&format!(r#"{{"from": ["192.0.2.0/28"]{settings}}}"#)).unwrap();
         let plain = Target::new(fixture::flow(0), String::new(), "sip:+447700900123@192.0.2.1".into());
-        let tried = Target { trunk_line: Some(Arc::new(trunk_line(&trunk))), ..plain };
+        let tried = Target { trunk_line: Some(Arc::new(trunk_line(&fixture::state(), &trunk))), ..plain };
         let text = format!(
             "SIP/2.0 302 Moved\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nFrom: <sip:1@h>;tag=1\r\n\
              To: <sip:2@h>;tag=2\r\nCall-ID: 1\r\nCSeq: 1 INVITE\r\nContact: {contacts}\r\n\r\n"

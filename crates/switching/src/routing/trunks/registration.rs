@@ -2,6 +2,7 @@
 //! time.
 
 mod deference;
+mod doubt;
 
 use std::net::SocketAddr;
 
@@ -16,7 +17,8 @@ use tandem_state::config::{Login, Trunk};
 
 use self::deference::Deference;
 pub use self::deference::contested_interval_ms;
-use super::{domain, flow, hops, transport_parameter};
+use self::doubt::Doubt;
+use super::{domain, flow, hops, source, transport_parameter};
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
@@ -72,6 +74,7 @@ pub struct TrunkRegistration {
     is_ending: bool,
     /// Set in survival mode.
     deference: Option<Deference>,
+    doubt: Doubt,
 }
 
 #[derive(Debug, Clone)]
@@ -120,6 +123,7 @@ impl TrunkRegistration {
             last: None,
             is_ending: false,
             deference: ctx.view.lone().map(|_| Deference::default()),
+            doubt: Doubt::default(),
         }
     }
 
@@ -140,6 +144,11 @@ impl TrunkRegistration {
         self.last.as_ref().filter(|_| self.status == RegistrationStatus::Registered).map(|(flow, _)| flow)
     }
 
+    /// The same, unless a request is under way, which may have left from another socket.
+    pub fn confirmed_flow(&self) -> Option<&Flow> {
+        self.flow().filter(|_| matches!(self.phase, Phase::Due { at_ms } if at_ms > 0))
+    }
+
     /// Adopts a trunk's current configuration. Returns false if that is another account or carrier, which needs a
     /// registration of its own. Any change ends a back-off, so that an operator sees the effect at once.
     pub fn update(&mut self, trunk: &Trunk) -> bool {
@@ -153,7 +162,10 @@ impl TrunkRegistration {
         if binding(trunk) != binding(&self.trunk) {
             return false;
         }
-        if trunk.auth != self.trunk.auth || self.status != RegistrationStatus::Registered {
+        if trunk.auth != self.trunk.auth
+            || trunk.source() != self.trunk.source()
+            || self.status != RegistrationStatus::Registered
+        {
             self.failures = 0;
             self.refresh();
         }
@@ -191,6 +203,30 @@ impl TrunkRegistration {
         }
     }
 
+    /// Whether another node goes on with this very binding, which therefore must not be removed.
+    pub fn is_continued_elsewhere(&mut self, ctx: &NodeContext<'_>, trunk: &Trunk) -> bool {
+        self.update(trunk)
+            && self.last.as_ref().is_some_and(|(flow, _)| source::is_shared(ctx.view, trunk, flow))
+    }
+
+    /// Asks the registrar again as soon as pings or calls fail there, and when a carrier that was down responds.
+    fn follow_reachability(&mut self, ctx: &NodeContext<'_>) {
+        let is_waiting = matches!(self.phase, Phase::Due { at_ms } if at_ms > 0) && !self.is_ending;
+        let Some((flow, _)) = self.last.as_ref().filter(|_| is_waiting && self.deference.is_none()) else {
+            return;
+        };
+        let is_due = match self.status {
+            RegistrationStatus::Registered => self.doubt.is_raised(ctx, &self.trunk, flow.remote),
+            RegistrationStatus::Failed(NO_RESPONSE) => {
+                self.doubt.has_recovered(ctx, &mut self.failed_addresses)
+            }
+            RegistrationStatus::Failed(_) | RegistrationStatus::Pending => false,
+        };
+        if is_due {
+            self.refresh();
+        }
+    }
+
     /// Removes the binding at the carrier, if there may be one.
     pub fn end(&mut self) {
         let may_be_bound = self.flow().is_some() || matches!(self.phase, Phase::Sent { .. });
@@ -207,6 +243,7 @@ impl TrunkRegistration {
         if matches!(self.phase, Phase::Sent { until_ms } if now_ms >= until_ms) {
             self.fail(ctx, NO_RESPONSE, None);
         }
+        self.follow_reachability(ctx);
         if !matches!(self.phase, Phase::Due { at_ms } if now_ms >= at_ms) {
             return None;
         }
@@ -259,9 +296,14 @@ impl TrunkRegistration {
             (failed(hop.address).filter(|_| !self.is_ending), is_other, ctx.local.is_avoided(hop.address))
         });
         self.failed_addresses.retain(|failed| addresses.iter().any(|(_, hop)| hop.address == *failed));
-        addresses
-            .iter()
-            .find_map(|(proxy, hop)| Some((domain(&self.trunk, proxy), flow(ctx, *hop, proxy.host)?)))
+        let shared = |hop| {
+            let flow =
+                source::flow_to(ctx.view, &self.trunk, hop).filter(|_| ctx.local.may_reach_carriers(false));
+            flow.filter(|flow| source::is_shared(ctx.view, &self.trunk, flow))
+        };
+        addresses.iter().find_map(|(proxy, hop)| {
+            Some((domain(&self.trunk, proxy), shared(*hop).or_else(|| flow(ctx, *hop, proxy.host))?))
+        })
     }
 
     /// Answers the challenges of the current attempt (section 22.3).

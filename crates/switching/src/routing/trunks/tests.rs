@@ -400,7 +400,7 @@ fn a_trunk_that_fails_to_register_is_tried_last_until_it_is_changed() {
     fixture::apply(
         &mut state,
         2_000,
-        Command::SetTrunkRegistration { trunk: "world".into(), failure: Some(403) },
+        Command::SetTrunkRegistration { trunk: "world".into(), failure: Some(403), flow: None },
     );
     assert_eq!(first(&state), "zulu");
     fixture::apply(&mut state, 2_000, put(Trunk { channels: Some(9), ..world.clone() }));

@@ -16,7 +16,7 @@ impl MediaPlanner<'_> {
             let ends = plan.ends.iter_mut().filter(|end| end.end == leg.media.end);
             ends.for_each(|end| end.payloads = leg.payloads());
             if let Some(clip) = self.clip_for(leg) {
-                replace_audio(plan, leg.media.end, clip);
+                plan.play_to(leg.media.end, clip);
             }
         }
         for leg in self.legs.bridged_legs().filter(|leg| leg.is_silenced()) {
@@ -38,11 +38,6 @@ impl Leg {
     fn is_silenced(&self) -> bool {
         self.control.is_muted || self.control.is_on_hold
     }
-}
-
-fn replace_audio(plan: &mut MediaPlan, end: EndId, clip: Clip) {
-    plan.processors.retain(|processor| !matches!(processor, ProcessorPlan::Player { to, .. } if *to == end));
-    plan.play_to(end, clip);
 }
 
 /// Discards the party's audio, so that recordings and supervisors lack it too. Its peer is sent silence, because some

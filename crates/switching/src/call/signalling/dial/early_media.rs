@@ -34,6 +34,13 @@ impl Dialling {
         self.early_media_leg = None;
     }
 
+    /// The leg's target has failed. An answered caller gets the ringback again.
+    pub(super) fn forget_early_media(&mut self, legs: &mut Legs, id: LegId) {
+        if self.early_media_leg.take_if(|early| *early == id).is_some() && legs.is_in_flow() {
+            legs.request(Due::Media);
+        }
+    }
+
     pub(in crate::call) fn is_early_audio_one_way(&self) -> bool {
         self.early_audio == EarlyAudio::OneWay
     }
@@ -65,7 +72,7 @@ impl Dialling {
         id: LegId,
         message: &Message,
     ) -> Option<SdpText> {
-        let offered = legs.caller.media.remote.is_known() && !legs.caller.dialog.is_confirmed();
+        let offered = legs.caller.media.remote.is_known();
         let has_responded = self.early_media_leg == Some(id);
         let leg = legs.leg_mut(id)?;
         let (former, has_own_codecs) = (leg.media.remote.current(), leg.route.has(Feature::OwnCodecs));
@@ -76,6 +83,11 @@ impl Dialling {
             || leg.confirmation != AnswerConfirmation::NotRequired
             || *self.early_media_leg.get_or_insert(id) != id
         {
+            return None;
+        }
+        if legs.caller.dialog.is_confirmed() {
+            self.limit_early_audio(legs, now, id);
+            legs.request(Due::Media);
             return None;
         }
         if is_known {
