@@ -51,6 +51,7 @@ mod tenant_archive;
 mod token;
 mod trace;
 mod trash;
+mod trunk_test;
 
 use std::future::Future;
 use std::time::Duration;
@@ -117,6 +118,9 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         }
         Command::Trunks { action: Some(crate::cli::trunks::TrunksCommand::Reconcile(args)), .. } => {
             with_client(&args.remote, |client| reconcile::run(client, &args))
+        }
+        Command::Trunks { action: Some(crate::cli::trunks::TrunksCommand::Test(args)), .. } => {
+            with_client(&args.remote, |client| trunk_test::run(client, &args))
         }
         Command::Trunks { action: None, remote } => {
             with_client(&remote, |client| resources::list(client, "trunks".to_owned(), None, remote.format()))

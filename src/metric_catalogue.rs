@@ -161,6 +161,8 @@ const TRAFFIC: &[Metric] = &[
     counter("tandem_trunk_mos_calls_total", "The calls in `tandem_trunk_mos_hundredths_total`.").by(&["trunk"]),
     counter("tandem_takeover_refused_total", "Calls that ended because the carrier refused their takeover.")
         .by(&["trunk"]),
+    counter("tandem_trunk_tests_total", "Trunk tests that this node has conducted, with the result `pass` or `fail`.")
+        .by(&["trunk", "result"]),
 ];
 
 const FAILOVER: &[Metric] = &[

@@ -14,7 +14,7 @@
 //! | `calls` | Effects of call machines, takeover, drain, scheduled calls, webhooks |
 //! | `registrations` | Effects of binding machines, OPTIONS pings to phones |
 //! | `presence` | BLF, MWI, check-sync and instant messages |
-//! | `trunks` | DNS, OPTIONS pings, trunk registration, rate decks |
+//! | `trunks` | DNS, OPTIONS pings, trunk registration, rate decks, trunk tests |
 //! | `media` | Prompts, voicemail and call recordings, fax |
 //! | `mailbox` | Whether a tenant has room for voicemail or a fax |
 //! | `hep` | Copies of SIP messages and RTCP reports for Homer |

@@ -23,6 +23,7 @@ use messages::{CallPeerMessage, CallPeerRequest, CallPeerResponse, decode, encod
 pub(crate) struct Peers {
     pub(crate) client: Client,
     pub(crate) recordings: Arc<Recordings>,
+    pub(crate) calls: Arc<crate::calls::Calls>,
 }
 
 impl PeerHandler for Peers {
@@ -40,6 +41,10 @@ impl PeerHandler for Peers {
             }
             Some(CallPeerRequest::PlaceEmergencyCall { flow, bytes }) => {
                 stand_in::take(&self.client, flow, bytes)
+            }
+            Some(CallPeerRequest::TrunkTest(request)) => {
+                crate::trunks::test::probe::serve(&self.calls, request)
+                    .map_or(CallPeerResponse::Refused, CallPeerResponse::TrunkTest)
             }
             Some(CallPeerRequest::AwaitApplied { position }) => return self.await_applied(position),
             None => CallPeerResponse::Refused,

@@ -4,3 +4,4 @@ pub(crate) mod dns;
 pub(crate) mod options_pings;
 pub(crate) mod rate_decks;
 pub(crate) mod registration;
+pub(crate) mod test;

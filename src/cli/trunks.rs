@@ -1,4 +1,4 @@
-//! The options of `tandem trunks reconcile`.
+//! The options of `tandem trunks reconcile` and `tandem trunks test`.
 
 use std::path::PathBuf;
 
@@ -13,6 +13,29 @@ pub(crate) enum TrunksCommand {
         after_help = "Example:\n  tandem trunks reconcile carrier-a november.csv --timezone Europe/London"
     )]
     Reconcile(Box<ReconcileArgs>),
+    /// Place real calls through a trunk to a DID of this cluster, and grade the carrier. Exits with 1 if a check fails
+    #[command(after_help = "Example:\n  tandem trunks test carrier-a --did +442079460199")]
+    Test(Box<TestArgs>),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct TestArgs {
+    /// The trunk's name
+    pub(crate) trunk: String,
+    /// A DID of this cluster, in E.164. Its other calls reach their usual destination
+    #[arg(long, value_name = "NUMBER")]
+    pub(crate) did: String,
+    /// The number to dial, if another one leads to the DID
+    #[arg(long, value_name = "NUMBER")]
+    pub(crate) via: Option<String>,
+    /// Skip the checks that take over 20 s
+    #[arg(long)]
+    pub(crate) quick: bool,
+    /// Print each SIP message of a failed check in full
+    #[arg(long)]
+    pub(crate) full: bool,
+    #[command(flatten)]
+    pub(crate) remote: Remote,
 }
 
 #[derive(Debug, Args)]

@@ -42,6 +42,11 @@ pub(super) async fn drain(
         confirm(&warning, "its name", &last.name)?;
     }
     let drained = post_node_action(&target, node, &format!("drain?reason={}", segment(reason))).await?;
+    for trunk in &drained.trunks_at_risk {
+        progress(&format!(
+            "warning: the last test of trunk {trunk} has failed at `move`, so its calls may end; see `tandem trunks test`"
+        ));
+    }
     let deadline = Instant::now() + wait;
     let mut reported = None;
     loop {

@@ -55,7 +55,7 @@ fn limit_notes(messages: &[SipMessageView]) -> Vec<String> {
 }
 
 /// Draws one column for each remote address, in order of appearance. The cluster is the second column.
-fn ladder(messages: &[SipMessageView], full: bool) -> String {
+pub(super) fn ladder(messages: &[SipMessageView], full: bool) -> String {
     let mut ends: Vec<&str> = Vec::new();
     for message in messages {
         if !ends.contains(&message.remote.as_str()) {

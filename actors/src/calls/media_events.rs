@@ -10,6 +10,7 @@ use tandem_switching::call;
 use tandem_transport::rtp::Event;
 
 use crate::calls::Calls;
+use crate::trunks::test::probe::Sighting;
 
 pub(crate) struct MediaControl;
 
@@ -54,6 +55,12 @@ impl Actor for MediaControl {
             }
             Event::Processor { session, event: processor::Event::OtherHost(end, host) } => {
                 (session, call::Input::RtpHost { end, host }, false)
+            }
+            Event::Processor { session, event: processor::Event::Tone(is_heard) } => {
+                if let Some((call, _)) = calls.call_of_session(session) {
+                    calls.sockets.probe.note(&Sighting::Tone(call, is_heard, calls.node.cluster.now()));
+                }
+                return Ok(());
             }
             Event::Processor { session, event: processor::Event::Played(clip) } => {
                 (session, call::Input::Played(clip), false)

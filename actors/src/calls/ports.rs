@@ -23,6 +23,7 @@ use crate::sip::connections;
 use crate::supervision::machine_actor::Ports;
 use crate::supervision::registry::Member;
 use crate::supervision::slot::Slot;
+use crate::trunks::test::probe::Sighting;
 
 /// The handles through which a call's machine acts.
 pub(crate) struct CallPorts {
@@ -166,6 +167,9 @@ impl CallPorts {
             Effect::RecordingAbandoned(recording) => self.calls.media.recordings.discard(recording),
             Effect::CountPackets(end) => self.count_packets(slot, end),
             Effect::StreamDigit(digit) => self.streams.send_digit(digit),
+            Effect::TestDigit(digit) => {
+                self.calls.sockets.probe.note(&Sighting::Digit(self.call, digit.into()))
+            }
             Effect::CloseMedia => self.close_media(slot),
             Effect::CloseMediaAfterHandover => self.lingers.store(true, Ordering::Relaxed),
             Effect::ForwardHangUp(cause) => self.forward_hangup(self.call, cause),

@@ -7,6 +7,7 @@ use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{BindingKey, CallEpoch, CallId, Cause, Flow, NodeEpoch, PhoneStatus, TenantId};
 
 use crate::sip::trace::{TraceFilter, TraceResult};
+use crate::trunks::test::probe::{ProbeRequest, Sighting};
 
 /// One-way messages, delivered in order.
 #[derive(Debug, Clone, Record)]
@@ -148,6 +149,9 @@ pub(crate) enum CallPeerRequest {
         #[n(2)]
         bytes: Vec<u8>,
     },
+    /// Asks the receiver to do its part in a trunk test.
+    #[n(12, since = 7)]
+    TrunkTest(#[n(1)] ProbeRequest),
 }
 
 /// The response to a [`CallPeerRequest`].
@@ -171,6 +175,9 @@ pub(crate) enum CallPeerResponse {
     /// The call does not take the order.
     #[n(10, since = 4)]
     ControlRefused(#[n(1)] tandem_state::calls::ControlRefusal),
+    /// What the receiver has seen of a trunk test.
+    #[n(11, since = 7)]
+    TrunkTest(#[n(1)] Vec<Sighting>),
 }
 
 /// Encodes a message for another node.

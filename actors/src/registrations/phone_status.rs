@@ -64,7 +64,8 @@ async fn node_statuses(env: &Environment, node: NodeId, ids: Vec<BindingId>) -> 
             | CallPeerResponse::NotFound
             | CallPeerResponse::Refused
             | CallPeerResponse::ControlRefused(_)
-            | CallPeerResponse::Trace(_),
+            | CallPeerResponse::Trace(_)
+            | CallPeerResponse::TrunkTest(_),
         )
         | None => Vec::new(),
     }

@@ -5,6 +5,7 @@
 //! retransmit, and calls see a timeout. Calls, registrations, media and the machine for out-of-dialog requests live
 //! elsewhere.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};
@@ -13,6 +14,7 @@ use tandem_state::{Command, NodeEpoch};
 use tandem_switching::call;
 use tandem_switching::endpoint::dialog::{DialogId, Event};
 use tandem_switching::endpoint::{Endpoint, Input, Output, Request};
+use tandem_switching::features::trunk_test::{self, TestCall};
 use tandem_switching::registrar::{nat_keepalive, registration};
 use tandem_switching::requests::task::WriteCdr;
 use tandem_switching::requests::{self, JoinRequest, NewCall};
@@ -36,6 +38,7 @@ use crate::sip::tasks::{self, Tasks};
 use crate::supervision::timer::Alarm;
 use crate::trunks::options_pings::TrunkPings;
 use crate::trunks::registration::TrunkRegistrations;
+use crate::trunks::test::probe::{DOUBT_TIME, Verdict};
 
 /// The services that receive an endpoint's outputs.
 pub(crate) struct Dispatch {
@@ -59,6 +62,8 @@ pub(crate) struct EndpointState {
     endpoint: Endpoint,
     alarm: Alarm,
     held: HeldCalls,
+    /// The calls that may be a trunk test's, each under a provisional dialog ID that receives its CANCEL.
+    in_doubt: HashMap<DialogId, TestCall>,
     counters: Counters,
     /// When this node received the SIP message that is being handled.
     received_ms: Option<u64>,
@@ -84,6 +89,7 @@ impl Actor for EndpointActor {
             endpoint,
             alarm,
             held: HeldCalls::default(),
+            in_doubt: HashMap::new(),
             counters: Counters::default(),
             received_ms: None,
         })
@@ -115,6 +121,9 @@ impl EndpointState {
             }
             EndpointCommand::Lookup(LookupNews::LateName(call, name)) => {
                 caller_lookup::name_late(&self.dispatch.calls, call, name);
+            }
+            EndpointCommand::ReleaseReal(held) => {
+                self.in_doubt.remove(&held).into_iter().for_each(|test| self.admit(test.new.request, None));
             }
             EndpointCommand::Closed(closed) => self.input(Input::FlowLost { flow: closed.flow.clone() }),
             EndpointCommand::Timer => {
@@ -171,6 +180,13 @@ impl EndpointState {
         if let Some(new) = self.held.release(dialog, None) {
             return self.abandon_held_call(new, &event);
         }
+        if let Some(test) = self.in_doubt.remove(&dialog) {
+            let Client { sockets, node, .. } = &self.dispatch.client;
+            return match sockets.probe.claims_cancelled(node.id, &test) {
+                true => self.abandon_held_call(test.new, &event),
+                false => self.admit(test.new.request, Some(&event)),
+            };
+        }
         let request = match &event {
             Event::Request { key, message, flow } => Some((key.clone(), message.clone(), flow.clone())),
             _ => None,
@@ -202,10 +218,36 @@ impl EndpointState {
     // ---- out-of-dialog requests ----
 
     fn on_new_request(&mut self, request: Request) {
+        let Client { sockets, node, env, endpoints, .. } = &self.dispatch.client;
+        let test =
+            sockets.probe.is_active().then(|| env.decide(|ctx| trunk_test::inbound(ctx, &request))).flatten();
+        match test.map(|test| (sockets.probe.judge((node.id, node.cluster.now()), &test), test)) {
+            Some((Verdict::Test, test)) => self.start_call(test.new),
+            Some((Verdict::InDoubt, test)) => {
+                let (held, endpoints) =
+                    (env.decide(|ctx| ctx.generate_leg_id()).into(), Arc::clone(endpoints));
+                self.in_doubt.insert(held, test);
+                self.endpoint.link_invite(request.key, held);
+                tokio::spawn(async move {
+                    tokio::time::sleep(DOUBT_TIME).await;
+                    endpoints.command(request.message.call_id(), EndpointCommand::ReleaseReal(held));
+                });
+            }
+            Some((Verdict::Real, _)) | None => self.admit(request, None),
+        }
+    }
+
+    /// `abandoned` is the event by which the caller of a held INVITE has given up.
+    fn admit(&mut self, request: Request, abandoned: Option<&Event>) {
         let view = self.dispatch.client.node.cluster.view();
         let ctx = self.dispatch.client.env.context(&view);
         let (_, outputs) = self.dispatch.admission.with_machine(|reception| reception.receive(&ctx, request));
-        outputs.into_iter().for_each(|output| self.execute_request_output(output));
+        for output in outputs {
+            match (output, abandoned) {
+                (requests::Output::Begin(new), Some(event)) => self.abandon_held_call(*new, event),
+                (output, _) => self.execute_request_output(output),
+            }
+        }
     }
 
     fn execute_request_output(&mut self, output: requests::Output) {

@@ -140,6 +140,8 @@ pub(crate) enum EndpointCommand {
     Closed(Arc<Closed>),
     /// A caller lookup has made progress.
     Lookup(super::caller_lookup::LookupNews),
+    /// The call that is held under this dialog ID has not turned out to be a trunk test's.
+    ReleaseReal(tandem_switching::endpoint::dialog::DialogId),
     /// The armed timer fired.
     Timer,
 }

@@ -60,8 +60,7 @@ pub(crate) async fn receive_loop(
         match arrived {
             Incoming::Message { path, bytes } => {
                 let flow = client.sockets.flow(&path);
-                client.sockets.trace.capture(client.node.cluster.now(), false, &flow, &bytes);
-                client.sockets.hep.capture(false, &flow, &bytes);
+                client.sockets.capture(client.node.cluster.now(), false, &flow, &bytes);
                 incoming(&client, flow, bytes);
             }
             Incoming::Closed { path, .. } => {

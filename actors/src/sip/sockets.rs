@@ -24,6 +24,7 @@ pub(crate) struct Sockets {
     pub(crate) service: ServiceAddresses,
     pub(crate) authenticated_hosts: AuthenticatedHosts,
     pub(crate) trace: Trace,
+    pub(crate) probe: crate::trunks::test::probe::Probe,
     pub(crate) hep: crate::hep::Capture,
     pub(crate) missed_byes: Mutex<MissedByes>,
     /// The other user of these sockets.
@@ -56,6 +57,7 @@ impl Sockets {
             service,
             authenticated_hosts: AuthenticatedHosts::default(),
             trace: Trace::default(),
+            probe: Default::default(),
             missed_byes: Mutex::default(),
             lone: OnceLock::new(),
             here,
@@ -127,6 +129,13 @@ impl Sockets {
         flow(if is_own { None } else { address() }.unwrap_or(self.node.id), path)
     }
 
+    /// Shows a message that has passed a socket to the SIP trace, HEP and trunk tests.
+    pub(crate) fn capture(&self, at: tandem_state::ClusterTime, is_sent: bool, flow: &Flow, bytes: &Bytes) {
+        self.trace.capture(at, is_sent, flow, bytes);
+        self.hep.capture(is_sent, flow, bytes);
+        self.probe.capture((self.node.id, at), is_sent, flow, bytes);
+    }
+
     /// A trunk's `source` names this node's advertised address, which a listener on a wildcard or behind NAT lacks.
     fn bound_path(&self, flow: &Flow) -> Path {
         let is_advertised = || {
@@ -147,8 +156,7 @@ impl Sockets {
         let now = self.node.cluster.now();
         let sent = self.transport.send(&self.bound_path(flow), bytes.clone());
         if sent.is_ok() {
-            self.trace.capture(now, true, flow, &bytes);
-            self.hep.capture(true, flow, &bytes);
+            self.capture(now, true, flow, &bytes);
         }
         if sent == Err(SendError::Fenced) {
             // The peer has not failed, so its transaction must not end.

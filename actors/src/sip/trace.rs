@@ -269,7 +269,7 @@ fn without_push_tokens(text: &str) -> String {
 }
 
 /// Masks Digest responses, which allow an offline password attack, and INFO bodies, whose DTMF may be part of a PIN.
-fn masked(text: &str) -> String {
+pub(crate) fn masked(text: &str) -> String {
     let text = without_push_tokens(text);
     let text = text.as_str();
     let text =

@@ -136,8 +136,11 @@ pub async fn start(egress: Egress, services: &Services, config: Config) -> Resul
     let handles = assemble(node, dialogs, &shared, shared.config.bounds);
     let (dispatch, followers) = (Arc::clone(&handles.dispatch), Arc::clone(&handles.followers));
     let (root, _) = Actor::spawn(None, Node, handles).await?;
-    let peers =
-        Peers { client: dispatch.client.clone(), recordings: Arc::clone(&dispatch.calls.media.recordings) };
+    let peers = Peers {
+        client: dispatch.client.clone(),
+        recordings: Arc::clone(&dispatch.calls.media.recordings),
+        calls: dispatch.calls.clone(),
+    };
     dispatch.client.node.cluster.serve_peers(Arc::new(peers));
     let receiving =
         (dispatch.client.clone(), Arc::clone(&dispatch.registrations), Arc::new(Mutex::new(incoming)));
@@ -371,6 +374,7 @@ fn start_services(services: &Services, dispatch: &Dispatch) {
         .spawn("trunk-dns", with(&(node.clone(), env.hops.clone()), |(node, hops)| dns::serve(node, hops)));
     services.spawn("trunk-pings", with(&dispatch.pings, options_pings::serve));
     services.spawn("trunk-registrations", with(&dispatch.trunk_registrations, registration::serve));
+    services.spawn("trunk-tests", with(&dispatch.calls, crate::trunks::test::serve));
     services.spawn("trunk-sources", with(&dispatch.calls, crate::calls::takeover::follow_trunk_sources));
     services.spawn("connection-keepalives", with(&dispatch.calls, crate::sip::connections::serve));
     services.spawn("recordings", with(&media.recordings, recordings::serve));

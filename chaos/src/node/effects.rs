@@ -137,6 +137,7 @@ impl Node {
             Effect::CloseMediaAfterHandover
             | Effect::AvoidAddress(_)
             | Effect::TakeoverRefused(_)
+            | Effect::TestDigit(_)
             | Effect::RecordName => return,
             Effect::Record { .. }
             | Effect::RecordingEnded(_)

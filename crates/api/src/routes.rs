@@ -22,6 +22,7 @@ pub(crate) mod resources;
 pub(crate) mod search;
 pub(crate) mod tenants;
 mod trash;
+pub(crate) mod trunk_tests;
 
 use axum::extract::State;
 
@@ -52,6 +53,7 @@ pub(crate) fn add_to(table: &mut RouteTable) {
     openapi::add_to(table);
     phones::add_to(table);
     reporting::add_to(table);
+    trunk_tests::add_to(table);
     resources::add_to(table);
     search::add_to(table);
     tenants::add_to(table);

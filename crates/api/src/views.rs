@@ -21,6 +21,7 @@ pub(crate) mod reporting;
 mod search;
 pub mod tenants;
 pub mod trash;
+mod trunk_test;
 
 pub use audio::object::ObjectView;
 pub use audio::recording::{RecordedLegView, RecordingView};
@@ -59,6 +60,7 @@ pub use search::{SearchKind, SearchResultView};
 pub use tandem_billing::cdr::{CdrView, QualityView, TariffView};
 pub use tenants::session::{PhoneView, RecoveryCodesView, SecondFactorView, SessionView};
 pub use tenants::token::{NewTokenView, TokenView};
+pub use trunk_test::{CheckResult, NewTrunkTestView, TrunkCheckView, TrunkTestState, TrunkTestView};
 
 pub(crate) use tandem_billing::cdr::variant_name;
 use tandem_state::{NodeId, Principal, State, TenantId};

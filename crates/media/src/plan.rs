@@ -162,6 +162,15 @@ pub enum ProcessorPlan {
         /// The clip returns after a long pause. Otherwise it plays only until the source is first heard.
         resumes: bool,
     },
+    /// Sends a tone to an end, and reports whether another one comes from there.
+    TestTone {
+        /// The end that gets the tone.
+        to: EndId,
+        /// The tone to send, a multiple of 100 Hz.
+        sends_hz: u16,
+        /// The tone to listen for, likewise.
+        expects_hz: u16,
+    },
     /// Detects DTMF, as RFC 4733 events or in-band tones.
     DtmfDetector {
         /// The end to listen to.

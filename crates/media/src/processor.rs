@@ -11,6 +11,7 @@ mod participant;
 mod player;
 mod recorder;
 mod stream;
+mod test_tone;
 mod transcoder;
 
 pub(crate) use dtmf::{event_code, event_digit};
@@ -29,6 +30,9 @@ pub const FRAME: usize = 160;
 /// Duration of a frame.
 pub const FRAME_US: u64 = 20_000;
 
+/// The silence after which a test tone counts as lost.
+pub const TONE_LOST_MS: u64 = 140;
+
 /// An event that a processor reports to the call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
@@ -42,6 +46,8 @@ pub enum Event {
     Unheard(EndId),
     /// The party at this end sends RTP from a host that its signalling does not name.
     OtherHost(EndId, std::net::IpAddr),
+    /// The tone that a trunk test expects has begun, or has been missing for [`TONE_LOST_MS`].
+    Tone(bool),
     /// The next chunk of a recording.
     Recorded {
         /// The recording's ID.
@@ -148,6 +154,9 @@ pub(crate) fn new(plan: &ProcessorPlan) -> Box<dyn Processor> {
         ProcessorPlan::Player { to, clip } => Box::new(player::Player::new(*to, clip.clone())),
         ProcessorPlan::Filler { from, to, clip, resumes } => {
             Box::new(filler::Filler::new(*from, player::Player::new(*to, clip.clone()), *resumes))
+        }
+        ProcessorPlan::TestTone { to, sends_hz, expects_hz } => {
+            Box::new(test_tone::TestTone::new(*to, *sends_hz, *expects_hz))
         }
         ProcessorPlan::DtmfDetector { of } => Box::new(dtmf::DtmfDetector::new(*of)),
         ProcessorPlan::Participant { end, conference, says, hears, chimes, name } => Box::new(

@@ -13,7 +13,7 @@ use tandem_state::archive::ArchivePayload;
 use tandem_state::calls::response_for;
 use tandem_state::{
     Applied, Batch, Call, CallDirection, CallId, Cause, Cdr, EventKind, Incarnation, LegDirection, NodeId,
-    Origin, State,
+    Origin, State, TenantId,
 };
 
 use labels::Labels;
@@ -109,7 +109,9 @@ impl CallMetrics {
         let labels = self.labels().follow(state).clone();
         let mut tenants: BTreeMap<&str, u32> = labels.tenants.all().map(|name| (name, 0)).collect();
         let mut trunks: BTreeMap<&str, u32> = labels.trunks.all().map(|name| (name, 0)).collect();
-        for call in state.calls.active().values().filter(|call| Some(call.owner) == owner) {
+        for call in
+            state.calls.active().values().filter(|call| Some(call.owner) == owner && !call.is_trunk_test())
+        {
             *tenants.entry(labels.tenant(state, call.tenant)).or_default() += 1;
             channels(state, call).for_each(|trunk| *trunks.entry(labels.trunks.of(trunk)).or_default() += 1);
         }
@@ -141,7 +143,8 @@ fn counting_process<'a>(
     origins.min_by_key(|origin| origin.node != node).map(|origin| (origin.node, origin.incarnation))
 }
 
-/// The CDRs of the calls that end in this entry. Those of audio streams and salvaged ones are left out.
+/// The CDRs of the calls that end in this entry. Those of audio streams and trunk tests, and salvaged ones, are left
+/// out.
 pub(crate) fn ended_calls(applied: &Applied) -> Vec<&Cdr> {
     let ended = applied.events.iter().filter_map(|event| match &event.kind {
         EventKind::CallEnded(call, ..) | EventKind::CallRefused(call, ..) => Some(call.id),
@@ -152,7 +155,8 @@ pub(crate) fn ended_calls(applied: &Applied) -> Vec<&Cdr> {
         ArchivePayload::Cdr(cdr) => Some(&**cdr),
         _ => None,
     });
-    cdrs.filter(|cdr| !cdr.is_stream() && ended.contains(&cdr.call)).collect()
+    cdrs.filter(|cdr| !cdr.is_stream() && cdr.tenant != TenantId::PROVIDER && ended.contains(&cdr.call))
+        .collect()
 }
 
 /// Counts one call, given all its CDRs. The last answered attempt, or else the last one, decides the outcome.

@@ -160,7 +160,7 @@ fn calls_and_legs_refer_to_each_other(calls: &Calls) -> Checked {
 /// 6: a call's owner and tenant exist.
 fn calls_have_an_owner_and_a_tenant(common: &Common, calls: &Calls, nodes: &Nodes) -> Checked {
     for (id, call) in calls.active().iter() {
-        let known = nodes.records().contains_key(&call.owner) && common.tenant(call.tenant).is_some();
+        let known = nodes.records().contains_key(&call.owner) && common.calling_tenant(call.tenant).is_some();
         ensure(6, known, || format!("call {id}"))?;
     }
     Ok(())

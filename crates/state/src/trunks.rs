@@ -10,6 +10,7 @@ mod registered;
 pub(crate) mod sources;
 mod status;
 mod suspicion;
+pub mod test_runs;
 pub(crate) mod trunk;
 
 use crate::config::{Common, Kind, Trunk};
@@ -34,6 +35,8 @@ subject_tables! {
             35 registered_flows: OrdMap<String, Flow> => Owner::Provider,
             /// When the last second's calls began on each trunk with `calls_per_second`, oldest first.
             49 recent_calls: OrdMap<String, Vec<ClusterTime>> => Owner::Provider,
+            /// Each trunk's last tests, by trunk name.
+            51 tests: OrdMap<String, test_runs::TestHistory> => Owner::Provider,
         }
         derived {
             /// Active calls on each trunk, inbound and outbound together.
@@ -48,6 +51,7 @@ impl Subject for Trunks {
             self.health.remove(change.key);
             self.registered_flows.remove(change.key);
             self.recent_calls.remove(change.key);
+            self.tests.remove(change.key);
         }
     }
 
@@ -60,6 +64,7 @@ impl Subject for Trunks {
     fn shift_times(&mut self, _: &Common, by_ms: i64) {
         self.health.shift_times(by_ms);
         self.recent_calls.shift_times(by_ms);
+        self.tests.shift_times(by_ms);
     }
 }
 

@@ -38,6 +38,7 @@ pub use features::monitoring::Monitoring;
 pub use features::pickup::Pickup;
 pub use flow::position::FlowPosition;
 pub use flow::targets::{Consultation, ResolveRequest, ResolvedTarget};
+pub use flow::trunk_test::{TestInput, TestSide};
 pub use flow::{PRIVATE_SPEECH_SOURCE_PREFIX, SPEECH_SOURCE_PREFIX, VOICEMAIL_SOURCE_PREFIX};
 pub use interface::{Effect, Input, Output, Proposal};
 pub use leg::{Leg, SignallingPath};
@@ -322,6 +323,7 @@ impl Call {
             Input::RecordingDecision(what) => self.recorder.on_decision(&mut self.legs, what),
             Input::RecordingNotice(what) => self.recorder.on_notice(&mut self.legs, &what),
             Input::Monitoring(heard) => self.set_monitoring(heard),
+            Input::Test(order) => order.carry_out(self, now),
             Input::Pickup(joiner) => self.on_pickup(now, *joiner),
             Input::Control(order) => self.on_control(now, *order, None),
             Input::LinksInspected { found, order } => self.on_control(now, *order, Some(*found)),

@@ -12,6 +12,7 @@ pub mod scheduled_call;
 pub(crate) mod settings;
 pub mod spool;
 pub mod streams;
+pub mod trunk_test;
 pub mod voicemail;
 
 pub use request::{Commit, Request, Response, handle};

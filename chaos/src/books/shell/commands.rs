@@ -56,7 +56,7 @@ commands! {
     }
     IntegrationAction {
         generated: ;
-        others: Certificate Sms Stream NoteError Webhook Identity Speech Crm Chat Push QualityReport LineTest ObjectStore Task
+        others: TrunkTest Certificate Sms Stream NoteError Webhook Identity Speech Crm Chat Push QualityReport LineTest ObjectStore Task
             Skipped NoteRecovery NoteFullMailbox TryMailboxPin Bundle;
     }
     SmsAction {

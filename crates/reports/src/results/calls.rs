@@ -224,7 +224,7 @@ impl RecentCalls {
         let call = Ended::of(state, last);
         let is_tenants =
             state.find::<Trunk>(TenantId::PROVIDER, &last.trunk).is_some_and(|trunk| trunk.tenant.is_some());
-        if !is_tenants || call.emergency.is_some() {
+        if (!is_tenants && last.tenant != TenantId::PROVIDER) || call.emergency.is_some() {
             self.push((last.node, last.trunk.as_str().into()), call);
         }
     }

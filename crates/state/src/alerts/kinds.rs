@@ -94,6 +94,8 @@ kinds! {
         "A trunk's registration fails, so inbound calls can fail",
     TrunkDemoted "trunk_demoted" "TandemTrunkDemoted" Ticket 0 "trunk-failing"
         "A trunk is tried last because of its poor quality",
+    TrunkTestFailed "trunk_test_failed" "TandemTrunkTestFailed" Ticket 0 "trunk-failing"
+        "A trunk's scheduled test has failed, or cannot start",
     FraudBlock "fraud_block" "TandemFraudBlock" Page 0 "account-blocked"
         "An extension is blocked for suspected toll fraud",
     SpendLimit "spend_limit" "TandemSpendLimit" Customer 15 "account-blocked"

@@ -29,7 +29,7 @@ fn of_trunk(state: &State, name: &str) -> impl Iterator<Item = Alert> + use<> {
             let message = format!("Trunk {name} {}, so Tandem tries it last.", demotion.why.as_text());
             Alert::warning(kind, name, message).critical_if(is_down).since(demotion.since)
         });
-    unregistered.into_iter().chain(demoted)
+    unregistered.into_iter().chain(demoted).chain(state.trunk_test_alert(name))
 }
 
 /// One alert for each system at which tasks fail.

@@ -43,7 +43,7 @@ impl Calls {
         refused: &RefusedCall,
     ) -> Outcome {
         nodes.acting_node(step, epoch)?;
-        let tenant = common.tenant(refused.tenant);
+        let tenant = common.calling_tenant(refused.tenant);
         let tenant = tenant.ok_or_else(|| Refusal::NoTenant(refused.tenant.to_string()))?;
         if self.active.contains_key(&refused.id) {
             return Err(Refusal::Exists(format!("call {}", refused.id)));
@@ -146,7 +146,9 @@ pub(super) fn close_call(
     let with_endpoints = call.attempt_with_endpoints();
     let mut inbound_cost = cost_of_inbound_call(&call, step.now);
     for attempt in call.attempts.values() {
-        state.trunks.record_attempt_end(&state.common, step, attempt);
+        if !call.is_trunk_test() {
+            state.trunks.record_attempt_end(&state.common, step, attempt);
+        }
         let mut cdr = cdr_of(&call, attempt, &currency, step.now);
         state.name_originator(&call, &mut cdr);
         if took_inbound_call && attempt.by.is_none() && attempt.to != call.to && !attempt.is_stream() {

@@ -40,7 +40,7 @@ impl State {
         if new_call.owner != step.origin.node {
             return Err(invalid("call.owner", reason!(NotAllowed, "is not the proposing node")));
         }
-        let limits = self.tenant(new_call.tenant).map(|tenant| tenant.limits);
+        let limits = self.calling_tenant(new_call.tenant).map(|tenant| tenant.limits);
         let limits = limits.ok_or_else(|| Refusal::NoTenant(new_call.tenant.to_string()))?;
         if self.calls.active.contains_key(&new_call.id) {
             return Err(Refusal::Exists(format!("call {}", new_call.id)));

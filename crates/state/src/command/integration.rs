@@ -56,6 +56,9 @@ pub enum IntegrationAction {
     Certificate(#[n(1)] Box<crate::certificates::CertificateAction>),
     #[n(331, since = 6)]
     Bundle(#[n(1)] Box<crate::bundles::BundleCommand>),
+    /// A command about a test of the trunk with this name.
+    #[n(332, since = 7)]
+    TrunkTest(#[n(1)] String, #[n(2)] Box<crate::trunks::test_runs::TestAction>),
 }
 
 impl From<IntegrationAction> for Command {
@@ -107,6 +110,7 @@ fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAc
         }
         IntegrationAction::Certificate(action) => crate::certificates::apply(state, step, action),
         IntegrationAction::Bundle(command) => crate::bundles::apply(state, step, command),
+        IntegrationAction::TrunkTest(trunk, action) => state.trunk_test_action(step, trunk, action),
         IntegrationAction::NoteRecovery => {
             state.archive.note_recovery(step.position);
             Ok(Reply::Done)

@@ -98,7 +98,7 @@ pub use crate::tenants::user::{RECOVERY_CODES, User, UserRole, is_password_hash}
 pub use crate::trunks::trunk::{
     Asserts, CallerIn, ClientCertificateChoice, Dialect, DialledIn, DialogHosts, DirectRouting,
     EmergencyLocation, ForwardedCallerId, FromUser, IdentityHeader, Network, NumberFormat, Proxy,
-    QualityThresholds, Trunk, TrunkPreset, TrunkSource,
+    QualityThresholds, TestSchedule, Trunk, TrunkPreset, TrunkSource,
 };
 pub use crate::webhook::Webhook;
 

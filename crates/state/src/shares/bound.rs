@@ -88,7 +88,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
 /// The bound of a subject's stored table, by the table's number.
 pub const fn of_table(number: u64) -> Option<Bound> {
     Some(match number {
-        1 | 2 | 6 | 8 | 9 | 14 | 15 | 35 | 49 | 62 | 66 => Bound::Provider,
+        1 | 2 | 6 | 8 | 9 | 14 | 15 | 35 | 49 | 51 | 62 | 66 => Bound::Provider,
         86 | 87 => Bound::Rule("only operators import tenants, and an idle import loses its rows"),
         7 => Bound::Share(Share::IdempotencyKeys),
         96 => Bound::Share(Share::SkippedDeliveries),

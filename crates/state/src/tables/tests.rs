@@ -16,7 +16,10 @@ const NAME: &str = "zyxwv";
 /// The tables that have no row of a tenant at its deletion.
 const WITHOUT_TENANT: [(&[u64], &str); 4] = [
     (&[1, 2, 8, 9, 11, 62, 70, 71, 77, 83, 92, 93], "rows of nodes, hosts, streams and the account at a CA"),
-    (&[14, 15, 35, 49, 53, 54, 73, 74, 75], "rows of the provider's trunks, currencies, gateways and alerts"),
+    (
+        &[14, 15, 35, 49, 51, 53, 54, 73, 74, 75],
+        "rows of the provider's trunks, currencies, gateways and alerts",
+    ),
     (
         &[22, 48, 65, 66, 76, 78, 79, 81, 86, 87, 97, 98, 99],
         "rows of DIDs, invoices, files, buckets, bundles, imports and moves",

@@ -20,7 +20,7 @@ const STAYING_TABLES: [(&[u64], &str); 9] = [
         "rows of nodes, hosts, streams, buckets, imports and moves",
     ),
     (
-        &[14, 15, 22, 35, 47, 49, 53, 54, 72],
+        &[14, 15, 22, 35, 47, 49, 51, 53, 54, 72],
         "the provider's trunks, spend, ageing DIDs, former tenants, gateways and tests",
     ),
     (&[3, 10, 46, 94], "phones register again"),

@@ -52,7 +52,7 @@ impl Trunks {
         step: &mut ApplyStep<'_>,
         call: &Call,
     ) {
-        for attempt in call.attempts.values() {
+        for attempt in call.attempts.values().filter(|_| !call.is_trunk_test()) {
             let former = calls.active().get(&call.id).and_then(|former| former.attempts.get(&attempt.number));
             let known =
                 former.map_or(0, |former| former.carriers.iter().filter(|one| one.is_decided()).count());
@@ -159,6 +159,7 @@ impl Trunks {
             from: former_routing.from,
             inbound_rate_deck: former_routing.inbound_rate_deck,
             caller_in: former_routing.caller_in,
+            test: former_routing.test,
             ..changed.clone()
         } == *former;
         if is_routing_only || legacy::keeps_registration_local(common) {

@@ -19,4 +19,6 @@ crate::before_version! { 7:
     pub fn keeps_registered_flow_local;
     /// A call whose takeover a carrier refuses ends like one whose caller has hung up.
     pub fn predates_takeover_refused;
+    /// Every call belongs to a tenant.
+    pub fn predates_trunk_tests;
 }

@@ -9,6 +9,7 @@ mod proxy;
 mod quality;
 mod signalling;
 mod teams;
+mod test_schedule;
 
 pub use client_certificate::ClientCertificateChoice;
 pub use dialect::{
@@ -19,6 +20,7 @@ pub use proxy::Proxy;
 pub use quality::QualityThresholds;
 pub use signalling::{DialogHosts, TrunkSource};
 pub use teams::DirectRouting;
+pub use test_schedule::TestSchedule;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -274,6 +276,11 @@ pub struct Trunk {
     #[n(228, since = 7)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dialog_hosts: Option<DialogHosts>,
+    /// Scheduled test. Repeats `tandem trunks test`, and raises an alert if it fails. If omitted, an existing trunk
+    /// keeps its setting; `{}` removes it.
+    #[n(229, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub test: Option<Box<TestSchedule>>,
 }
 
 /// How an INVITE carries the address of an emergency caller.
@@ -443,6 +450,7 @@ impl Resource for Trunk {
         self.check_options()?;
         self.check_dialect()?;
         self.check_signalling()?;
+        self.test.iter().try_for_each(|test| test.check(self))?;
         self.check_client_certificate()?;
         let QualityThresholds { answered_percent, mos_x100, .. } = self.expected;
         if answered_percent.is_some_and(|percent| percent > 100) || mos_x100.is_some_and(|mos| mos > 450) {
@@ -464,6 +472,11 @@ impl Resource for Trunk {
         self.complete_teams();
         self.complete_dialect(former);
         self.complete_signalling(former);
+        self.test = self
+            .test
+            .take()
+            .or_else(|| former?.test.clone())
+            .filter(|test| **test != TestSchedule::default());
         crate::emergency::location::complete_name(
             &mut self.tenant,
             former.and_then(|one| one.tenant.as_ref()),

@@ -1,8 +1,10 @@
 //! A sample log for state machine version 7.
 
 use tandem_state::calls::Measured;
+use tandem_state::command::IntegrationAction;
 use tandem_state::privacy::PrivacyAction;
 use tandem_state::trunks::CarrierResponse;
+use tandem_state::trunks::test_runs::{TestAction, TestOrder};
 use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal};
 
 use crate::sample_log::{genesis, node, node_proposal, renew};
@@ -24,7 +26,10 @@ fn measured_call() -> Command {
 }
 
 fn commands() -> Vec<Command> {
-    vec![PrivacyAction::ExpireImports.into(), measured_call()]
+    let test = |action| IntegrationAction::TrunkTest("carrier".into(), Box::new(action)).into();
+    let order = TestOrder { did: "+442079460199".into(), ..TestOrder::default() };
+    let report = TestAction::Report { run: 1, checks: Vec::new(), spent: Default::default(), step: None };
+    vec![PrivacyAction::ExpireImports.into(), measured_call(), test(TestAction::Begin(order)), test(report)]
 }
 
 pub(crate) fn entries() -> Vec<Batch> {

@@ -12,6 +12,7 @@ pub(super) mod queue;
 mod redirect;
 mod survey;
 pub(super) mod targets;
+pub(super) mod trunk_test;
 mod voicemail;
 pub(super) mod webhook;
 
@@ -429,6 +430,12 @@ impl Call {
         }
         match self.flow.perform(&mut self.legs, now, action) {
             None => {}
+            Some(FlowOutput::Answer)
+                if self.flow.position().and_then(FlowPosition::test_side)
+                    == Some(trunk_test::TestSide::Ringing) =>
+            {
+                self.legs.send_provisional(now, 180, None)
+            }
             Some(FlowOutput::Answer) => self.answer_locally(now),
             Some(FlowOutput::Dial { to, ring_ms }) => self.resolve_targets(now, to, ring_ms),
             Some(FlowOutput::Fax(fax)) => self.begin_fax(now, fax),
@@ -453,6 +460,9 @@ impl Call {
     pub(super) fn on_dtmf(&mut self, now: Now, end: EndId, digit: char, is_withheld: bool) {
         if let Some(confirming) = self.legs.confirming_leg_at(end) {
             return self.on_confirmation_dtmf(now, confirming, digit);
+        }
+        if self.flow.position().and_then(FlowPosition::test_side).is_some() {
+            return self.legs.emit(Effect::TestDigit(digit));
         }
         if self.legs.is_in_flow() && end == self.legs.caller.media.end {
             let callee =

@@ -59,6 +59,8 @@ pub enum Input {
     Pickup(Box<Pickup>),
     /// An order of call control. It has no effect unless [`super::Call::check_control`] accepts it.
     Control(Box<tandem_state::calls::ControlOrder>),
+    /// An order of a trunk test.
+    Test(super::TestInput),
     /// The answer to [`crate::features::Request::InspectLinks`].
     LinksInspected {
         found: Box<crate::features::linked_calls::BehindLinks>,
@@ -233,6 +235,8 @@ pub enum Effect {
     Fax(Fax),
     /// Pass the caller's DTMF to the bot of the current `stream` step.
     StreamDigit(char),
+    /// Tell the trunk test that this call has received a DTMF digit.
+    TestDigit(char),
     /// Apply a media plan.
     SetMedia(MediaPlan),
     /// Register the metadata of a call recording that the next media plan starts.

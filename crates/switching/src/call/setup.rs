@@ -210,7 +210,9 @@ impl Call {
         }
         let callees =
             setup.targets.iter().map(|target| callee_leg(&caller_identity, &setup.domain, &setup.to, target));
-        let callees = callees.collect();
+        let mut callees: Vec<Leg> = callees.collect();
+        // The first leg to answer an originated call is connected to Tandem.
+        callees.iter_mut().filter(|_| setup.originate_to.is_some()).for_each(Leg::require_confirmation);
         let max_forwards = setup.invite.max_forwards().unwrap_or(70).saturating_sub(1).min(70);
         let outside = || setup.targets.first()?.target.trunk_line.as_ref();
         // An inbound call that goes on over the fallback trunk has the CDRs of a forwarded call.

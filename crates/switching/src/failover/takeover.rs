@@ -137,7 +137,7 @@ fn answered_call(
                 .or_else(|| links::consulted_phone(record, &ringing_legs))
                 .or_else(|| consulted_step(ctx, record, &ringing_legs))
                 .or_else(|| flow_position(ctx, record))?;
-            Some((position, ctx.view.tenant(record.tenant)?.domain.clone()))
+            Some((position, ctx.view.calling_tenant(record.tenant)?.domain.clone()))
         }
         false => None,
     };
@@ -197,7 +197,7 @@ fn diversions(record: &state::Call) -> &[state::calls::Diversion] {
 }
 
 fn step(ctx: &NodeContext<'_>, record: &state::Call, program: &state::Program) -> Option<FlowPosition> {
-    let zone = &ctx.view.tenant(record.tenant)?.timezone;
+    let zone = &ctx.view.calling_tenant(record.tenant)?.timezone;
     if program.scheduled_call().is_some() {
         let one = ctx.view.find::<ScheduledCall>(record.tenant, &record.scheduled_call)?;
         return FlowPosition::scheduled_call(one).map(|flow_position| flow_position.at_step_of(program));

@@ -113,7 +113,8 @@ fn flow_position(
     }
 }
 
-fn invite(
+/// The INVITE that stands for the caller of an originated call. It is never sent.
+pub(super) fn invite(
     ctx: &NodeContext<'_>,
     domain: &str,
     (from, to): (&Party, &Party),

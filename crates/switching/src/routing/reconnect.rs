@@ -39,7 +39,10 @@ pub fn signalling_paths(ctx: &NodeContext<'_>, tenant: TenantId, phone: &Phone<'
     // A connection that this node has lost fails at once, and the next path is tried.
     let (view, flow) = (ctx.view, phone.flow);
     let moves = view.nodes.is_at_service_address(flow);
-    let lasts = (flow.node != ctx.here.node || flow.is_connection() || moves) && is_up(view, flow);
+    // A trunk test moves its call as if the former node were lost.
+    let is_lost =
+        !is_up(view, flow) || (tenant == TenantId::PROVIDER && !moves && flow.node != ctx.here.node);
+    let lasts = (flow.node != ctx.here.node || flow.is_connection() || moves) && !is_lost;
     if let Some(source) = source_flow(view, phone) {
         // A dialog stays with a former holder that still runs, because the carrier may know it by that address.
         let former = Some(flow).filter(|flow| is_up(view, flow) && **flow != source);

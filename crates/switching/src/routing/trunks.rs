@@ -10,7 +10,7 @@ mod registration;
 pub(crate) mod source;
 
 pub use inbound::{InboundCall, identify_inbound};
-pub(crate) use inbound::{called_did, inbound_parties};
+pub(crate) use inbound::{called_did, caller_of, inbound_parties};
 pub(crate) use lcr::{SkipReason, TrunkCandidate, candidates, is_full};
 pub(crate) use next_hop::next_hop;
 pub(crate) use outbound::reroute;
@@ -178,7 +178,7 @@ pub(super) fn is_barred_in_house(view: &State, tenant: TenantId, caller: &str, d
 }
 
 /// One target whose addresses are tried in sequence.
-pub(super) fn in_sequence(hops: impl Iterator<Item = Target>) -> Option<Target> {
+pub(crate) fn in_sequence(hops: impl Iterator<Item = Target>) -> Option<Target> {
     let mut hops = hops.take(TARGETS_MAX);
     let first = hops.next()?;
     Some(Target { fallbacks: hops.collect(), ..first })
@@ -214,7 +214,7 @@ pub fn unavailable_reason(ctx: &NodeContext<'_>, trunk: &Trunk) -> Option<&'stat
         .then_some("recently failed to accept a call")
 }
 
-pub(super) fn targets(
+pub(crate) fn targets(
     ctx: &NodeContext<'_>,
     is_emergency: bool,
     (tenant, trunk): (TenantId, &Trunk),

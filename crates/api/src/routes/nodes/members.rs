@@ -114,7 +114,9 @@ async fn set_draining(
         Command::Drain { node: id, on: draining, reason: reason.unwrap_or_default(), is_repeat: false };
     let committed = api.cluster.propose(session.principal(), key, command).await?;
     committed.outcome?;
-    Ok(JsonResponse::ok(committed.position, DrainView { node, draining }))
+    let view = api.cluster.view();
+    let trunks_at_risk = view.trunks.with_failed_move().filter(|_| draining).map(str::to_owned).collect();
+    Ok(JsonResponse::ok(committed.position, DrainView { node, draining, trunks_at_risk }))
 }
 
 /// Remove a node

@@ -16,6 +16,10 @@ pub struct DrainView {
     pub node: String,
     /// Draining. The node accepts no new calls or registrations, and moves its calls to other nodes.
     pub draining: bool,
+    /// Trunks at risk. The trunks whose last test has shown that a call does not survive a move to another node.
+    /// Example: `["carrier-a"]`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub trunks_at_risk: Vec<String>,
 }
 
 /// The cluster's new certificate authority (CA).

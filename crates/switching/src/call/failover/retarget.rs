@@ -8,8 +8,8 @@ use tandem_media::plan::{EndId, PayloadType};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_sip::sdp::{Direction, Media, Sdp, relay};
-use tandem_state::{Cause, LegDirection, LegId};
+use tandem_sip::sdp::{Direction, Sdp, relay};
+use tandem_state::{Cause, LegDirection, LegId, TenantId};
 
 use crate::call::leg::{Leg, Origin, RETRY_MS, SignallingPath, Stage};
 use crate::call::legs::{Due, Legs};
@@ -228,7 +228,9 @@ impl Legs {
         let refuser =
             self.bridged_legs().find(|leg| follows && leg.refresh.is_refused()).and_then(Leg::trunk);
         let Some(trunk) = refuser.map(|line| line.trunk.clone()) else { return cause };
-        self.emit(Effect::TakeoverRefused(trunk));
+        if self.info.tenant != TenantId::PROVIDER {
+            self.emit(Effect::TakeoverRefused(trunk));
+        }
         Cause::TakeoverRefused
     }
 
@@ -460,16 +462,22 @@ impl Leg {
 
     /// Returns whether our SDP had put the leg on hold.
     pub(in crate::call) fn end_hold_in_local_sdp(&mut self) -> bool {
-        let Some(mut sdp) = self.media.local.text().and_then(|text| Sdp::parse(text).ok()) else {
-            return false;
-        };
-        let is_held = |line: &Media| matches!(sdp.direction(line), Direction::SendOnly | Direction::Inactive);
-        let Some(at) = relay::main_line(&sdp).filter(|at| sdp.media.get(*at).is_some_and(is_held)) else {
-            return false;
-        };
-        sdp.media.get_mut(at).into_iter().for_each(|line| line.set_direction(Direction::SendRecv));
+        let direction = self
+            .media
+            .local
+            .parsed()
+            .and_then(|sdp| Some(sdp.direction(sdp.media.get(relay::main_line(sdp)?)?)));
+        let is_held = matches!(direction, Some(Direction::SendOnly | Direction::Inactive));
+        is_held.then(|| self.set_local_direction(Direction::SendRecv)).is_some()
+    }
+
+    /// Changes the direction in our SDP, for the next re-INVITE.
+    pub(in crate::call) fn set_local_direction(&mut self, direction: Direction) {
+        let Some(mut sdp) = self.media.local.text().and_then(|text| Sdp::parse(text).ok()) else { return };
+        if let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at)) {
+            line.set_direction(direction);
+        }
         self.set_local_sdp(sdp);
-        true
     }
 
     /// The last SDP sent on this leg, rewritten as an offer with this node's address and the negotiated formats.

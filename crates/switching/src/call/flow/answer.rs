@@ -62,6 +62,7 @@ impl MediaPlanner<'_> {
             is_wired.then(|| ProcessorPlan::External { end: to, link: None, t38: self.legs.caller.t38() });
         let is_silent = participant.is_none() && wired.is_none();
         let player = (clip.is_some() || is_silent).then_some(ProcessorPlan::Player { to, clip });
+        let player = running.position.test_side().map(|side| side.tone(to)).or(player);
         let recorder = running.recording.map(|recording| ProcessorPlan::Recorder { of: to, recording });
         let (confirming, confirmation_processors) = self.confirmation_plans();
         let processors = player

@@ -25,6 +25,7 @@ use tandem_state::{ORIGINATE_FLOW, PIN_STEP_PREFIX, Party, State, StepKind, Tena
 
 use self::directory::DIRECTORY;
 use self::ring_group::RING_GROUP;
+use super::trunk_test::{TRUNK_TEST, TestSide};
 use crate::features::scheduled_call::MOBILE_TARGET;
 use crate::machine::Now;
 
@@ -436,7 +437,7 @@ impl FlowPosition {
     }
 
     /// A built-in flow with one step.
-    fn built_in(name: &str, start: &str, step: Step) -> Option<FlowPosition> {
+    pub(super) fn built_in(name: &str, start: &str, step: Step) -> Option<FlowPosition> {
         let (name, steps) = (name.to_owned(), [(start.to_owned(), step)].into());
         FlowPosition::first(
             Arc::new(Callflow { name, display_name: None, start: start.to_owned(), steps }),
@@ -475,6 +476,9 @@ impl FlowPosition {
             let position = FlowPosition::parked(slot, by)?;
             let progress = Progress::at(&position.flow.steps, &step.id, None)?;
             return Some(FlowPosition { progress, ..position });
+        }
+        if program.flow == TRUNK_TEST {
+            return FlowPosition::trunk_test(TestSide::of_step(&step.id)?);
         }
         if program.flow == FREE_SLOT {
             return FlowPosition::free_slot();

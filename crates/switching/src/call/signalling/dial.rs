@@ -110,8 +110,11 @@ impl Legs {
 
     /// Marks a carrier's address as failed after a timeout or a 503 (RFC 3263 section 4.3).
     pub(in crate::call) fn avoid_address(&mut self, id: LegId) {
+        // A trunk test provokes refusals.
+        let is_test = self.info.tenant == tandem_state::TenantId::PROVIDER;
         let address = self
             .leg_mut(id)
+            .filter(|_| !is_test)
             .filter(|leg| (leg.is_trunk() && !leg.is_link()) || leg.is_teams())
             // Without any response, the location may be the cause, which the attempt without it will show.
             .filter(|leg| {

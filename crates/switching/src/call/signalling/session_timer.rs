@@ -85,6 +85,11 @@ impl SessionTimers {
         self.is_offered = true;
     }
 
+    /// Makes the next request ask for this interval, with Tandem as the refresher.
+    pub(in crate::call) fn ask_for(&mut self, now: Now, seconds: u32) {
+        self.running = Some(SessionTimer::new(now, seconds, true));
+    }
+
     /// Makes the re-INVITE of a takeover offer a timer.
     pub(in crate::call) fn offer_again(&mut self) {
         self.is_unknown = true;

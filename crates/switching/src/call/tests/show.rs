@@ -97,9 +97,10 @@ pub(super) fn plan_in_detail(of: &MediaPlan) -> Vec<String> {
 
 fn node(node: &ProcessorPlan) -> String {
     match node {
+        ProcessorPlan::TestTone { to, sends_hz, .. } => format!(", sends {sends_hz} Hz to {}", to.0),
         ProcessorPlan::Filler { from, to, clip, .. } => {
             let names = clip.iter().flat_map(|clip| &clip.segments).map(|segment| segment.name.as_str());
-            format!("passes {} to {}, or plays {}", from.0, to.0, names.collect::<Vec<_>>().join("+"))
+            format!(", passes {} to {} or plays {}", from.0, to.0, names.collect::<Vec<_>>().join(" and "))
         }
         ProcessorPlan::Player { clip: Some(clip), .. } => {
             let names: Vec<&str> = clip.segments.iter().map(|source| source.name.as_str()).collect();
@@ -219,6 +220,7 @@ pub(super) fn effect(effect: &Effect) -> String {
         Effect::ForwardHangUp(cause) => format!("pass on the hang-up: {cause:?}"),
         Effect::AvoidAddress(address) => format!("avoid: {address}"),
         Effect::TakeoverRefused(trunk) => format!("takeover refused: {trunk}"),
+        Effect::TestDigit(digit) => format!("test digit: {digit}"),
         Effect::Emergency(call) => format!("report emergency call: {:?}", call.failure),
         Effect::Push(push) => format!("push to {}: {} {}", push.leg, push.from.number, push.from.name),
         Effect::UnregisterLeg(leg) => format!("forget {leg}"),

@@ -187,7 +187,7 @@ pub(crate) fn inbound_parties(view: &State, trunk: &Trunk, invite: &Message) -> 
 
 /// The caller of an inbound call, from `P-Asserted-Identity` (RFC 3325) or `From`. A withheld number is hidden
 /// from the tenant too.
-fn caller_of(trunk: &Trunk, invite: &Message) -> Party {
+pub(crate) fn caller_of(trunk: &Trunk, invite: &Message) -> Party {
     if caller_id::requests_privacy(invite) {
         return Party { number: "anonymous".to_owned(), name: String::new() };
     }
