@@ -421,6 +421,8 @@ const RTP: &[Metric] = &[
         "tandem_cpu_steal_ratio",
         "The share of this machine's CPU time that its hypervisor withheld in the last 2 s, from 0 to 1.",
     ),
+    gauge("tandem_g729_streams", "Audio streams that `tandem-g729` encodes."),
+    counter("tandem_g729_frames_dropped_total", "Frames of 20 ms that `tandem-g729` did not encode, because it was behind or had failed."),
     gauge("tandem_rtp_sessions", "Open media sessions on this node."),
     counter(
         "tandem_media_faults_total",

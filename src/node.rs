@@ -12,6 +12,7 @@ mod family_check;
 mod faults;
 mod fax_check;
 pub(crate) mod first_token;
+mod g729_check;
 mod huge_pages;
 mod importer;
 mod last_addresses;
@@ -218,6 +219,8 @@ fn start_services(services: &Services, config: &Config, egress: &Egress, prometh
     if cluster.role() == Role::Full {
         let node = cluster.clone();
         services.spawn("fax-check", move || fax_check::serve(node.clone()));
+        let (node, is_transcoded) = (cluster.clone(), tandem_actors::has_g729_program());
+        services.spawn("g729-check", move || g729_check::serve(node.clone(), is_transcoded));
     }
     if cluster.role() == Role::Full && !rtp.iter().all(std::net::IpAddr::is_loopback) {
         let node = cluster.clone();

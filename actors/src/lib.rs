@@ -48,6 +48,7 @@ pub use calls::control::CallControlError;
 pub use calls::hangup::CallHangupError;
 pub use calls::node_share::probed_pairs;
 pub use media::fax::has_fax_program;
+pub use media::g729::has_g729_program;
 pub use sip::gate::SIP_PROBE;
 pub use sip::service_addresses::ServiceAddresses;
 pub use sip::trace::{TRACE_MESSAGES_MAX, TraceEntry, TraceFilter};

@@ -2,8 +2,10 @@
 
 pub(crate) mod alarm;
 pub(crate) mod fax;
+pub(crate) mod g729;
 mod names;
 pub(crate) mod plan_order;
+mod program;
 pub(crate) mod prompts;
 pub(crate) mod recordings;
 pub(crate) mod speech;
@@ -26,6 +28,7 @@ pub(crate) struct Media {
     pub(crate) speech: Arc<speech::SpeechFetches>,
     pub(crate) recordings: Arc<Recordings>,
     pub(crate) faxes: Arc<Faxes>,
+    pub(crate) g729: Option<tandem_media::external::G729Link>,
 }
 
 /// The local RTP address for each end of a session.

@@ -215,6 +215,7 @@ impl CallPorts {
     fn set_media(&self, slot: &Arc<Slot<Call>>, mut plan: MediaPlan) {
         let number = self.plans.begin();
         plan.first_sequence = Some(self.first_sequence);
+        plan.g729.clone_from(&self.calls.media.g729);
         self.calls.media.recordings.fill_caller_name(&mut plan, call::name_recording_id(self.call));
         self.calls.media.faxes.wires.attach_to(&mut plan, self.call);
         self.streams.attach_to(&mut plan);

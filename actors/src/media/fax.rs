@@ -239,13 +239,7 @@ pub fn has_fax_program() -> bool {
 }
 
 fn program_path() -> Option<PathBuf> {
-    find_program(std::env::current_exe().ok(), &std::env::var_os("PATH").unwrap_or_default())
-}
-
-/// The process starts with an empty environment, so `Command` would not search this node's `PATH`.
-fn find_program(own: Option<PathBuf>, path: &std::ffi::OsStr) -> Option<PathBuf> {
-    let in_path = std::env::split_paths(path).map(|folder| folder.join(PROGRAM));
-    own.map(|own| own.with_file_name(PROGRAM)).into_iter().chain(in_path).find(|file| file.is_file())
+    super::program::find(PROGRAM)
 }
 
 /// Renders a document into page images in `folder`.
@@ -351,7 +345,8 @@ mod tests {
     #[test]
     fn a_program_that_is_only_in_the_path_is_started_by_its_full_name() {
         let folder = std::env::temp_dir().join(format!("tandem-fax-path-{}", std::process::id()));
-        let find = || find_program(Some(folder.join("bin/tandem")), folder.as_os_str());
+        let find =
+            || crate::media::program::find_in(PROGRAM, Some(folder.join("bin/tandem")), folder.as_os_str());
         std::fs::create_dir_all(&folder).unwrap();
         assert_eq!(find(), None);
         std::fs::write(folder.join(PROGRAM), "").unwrap();

@@ -10,6 +10,7 @@ use ractor::{Actor, ActorRef};
 use tandem_integrations::Egress;
 use tandem_media::srtp::Secret;
 use tandem_sip::digest::NonceKey;
+use tandem_sip::sdp::own::Codecs;
 use tandem_sip::sdp::webrtc;
 use tandem_state::CallId;
 use tandem_switching::registrar::registration::BindingId;
@@ -220,6 +221,7 @@ fn start_media(node: &Arc<LocalNode>, config: &Config) -> Result<(Media, mpsc::R
         speech: Default::default(),
         recordings: Arc::new(recordings),
         faxes: Arc::new(Faxes::new(node.cluster.clone())),
+        g729: crate::media::g729::start(config.media_workers),
     };
     Ok((media, events))
 }
@@ -257,7 +259,9 @@ fn assemble(
     let config = shared.config.clone();
     let [fingerprint, second_fingerprint] =
         media.engine.fingerprints().map(|one| webrtc::fingerprint(&one).into());
-    let settings = call::Settings { secret: secret(), fingerprint, second_fingerprint, ..config.settings };
+    let codecs = if media.g729.is_some() { Codecs::WithG729 } else { Codecs::BuiltIn };
+    let settings =
+        call::Settings { secret: secret(), fingerprint, second_fingerprint, codecs, ..config.settings };
     let terms = HandlerConfig {
         nonces: NonceKey::new(config.nonce_key),
         settings: settings.clone(),

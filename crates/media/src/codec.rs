@@ -11,6 +11,7 @@ mod opus;
 pub use self::endpoint::Endpoint;
 use self::g722::G722;
 use crate::band::{Band, Pcm, Resampler, WIDE_FRAME, in_band};
+use crate::external::{G729Encoder, G729Link};
 use crate::g711::Law;
 use crate::plan::Codec;
 use crate::processor::FRAME;
@@ -24,6 +25,8 @@ pub enum Coding {
     G722,
     /// RFC 6716.
     Opus,
+    /// ITU-T G.729. Only a node with the program `tandem-g729` can encode it.
+    G729,
 }
 
 /// Maximum size of a generated payload, in octets: 60 ms of G.711.
@@ -42,6 +45,8 @@ impl Coding {
             ("G722", 8000, 1) => Some(Coding::G722),
             // SDP always declares two channels for Opus (RFC 7587 section 7).
             ("OPUS", 48_000, 2) => Some(Coding::Opus),
+            // Annex A has the same bit stream, and some devices name it.
+            ("G729" | "G729A", 8000, 1) => Some(Coding::G729),
             _ => None,
         }
     }
@@ -49,7 +54,7 @@ impl Coding {
     /// The widest band that Tandem exchanges in this codec.
     pub fn band(self) -> Band {
         match self {
-            Coding::G711(_) => Band::Narrow,
+            Coding::G711(_) | Coding::G729 => Band::Narrow,
             Coding::G722 | Coding::Opus => Band::Wide,
         }
     }
@@ -67,6 +72,8 @@ pub(crate) struct Decoded {
     pub(crate) narrow: Vec<i16>,
     /// At 16 kHz. Empty for a narrowband codec.
     pub(crate) wide: Vec<i16>,
+    /// The packet begins a pause of the sender, with noise of this level (RMS).
+    pub(crate) comfort_noise: Option<u16>,
 }
 
 /// Decodes RTP payloads to samples.
@@ -84,12 +91,15 @@ pub(crate) enum Encoder {
     G711(Law, Option<Box<Resampler>>),
     G722(Box<G722>, Option<Box<Resampler>>),
     Opus(opus::Encoder),
+    /// Without the program, it encodes nothing.
+    G729(Option<Box<dyn G729Encoder>>, Option<Box<Resampler>>),
 }
 
 impl Decoded {
     pub(crate) fn clear(&mut self) {
         self.narrow.clear();
         self.wide.clear();
+        self.comfort_noise = None;
     }
 }
 
@@ -99,22 +109,21 @@ impl Decoder {
             Coding::G711(law) => Decoder::G711(law),
             Coding::G722 => Decoder::G722(Box::default(), Box::default()),
             Coding::Opus => Decoder::Opus(opus::Decoder::new(), Box::default()),
+            Coding::G729 => Decoder::G729(g729::Decoder::default()),
         }
-    }
-
-    /// The decoder of a codec that Tandem cannot encode, and so only relays.
-    pub(crate) fn of_relayed(codec: &Codec) -> Option<Decoder> {
-        g729::Decoder::of(codec).map(Decoder::G729)
     }
 
     /// Decodes one payload, replacing the contents of `audio`.
     pub(crate) fn decode(&mut self, payload: &[u8], audio: &mut Decoded) {
         audio.clear();
-        let Decoded { narrow, wide } = audio;
+        let Decoded { narrow, wide, comfort_noise } = audio;
         let payload = payload.get(..FRAMES_MAX * FRAME).unwrap_or(payload);
         let resampler = match self {
             Decoder::G711(law) => return narrow.extend(payload.iter().map(|octet| law.decode(*octet))),
-            Decoder::G729(decoder) => return decoder.decode(payload, narrow),
+            Decoder::G729(decoder) => {
+                *comfort_noise = g729::comfort_noise(payload);
+                return decoder.decode(payload, narrow);
+            }
             Decoder::G722(decoder, resampler) => {
                 wide.extend(payload.iter().flat_map(|octet| decoder.decode(*octet)));
                 resampler
@@ -134,6 +143,15 @@ impl Encoder {
             Coding::G711(law) => Encoder::G711(law, None),
             Coding::G722 => Encoder::G722(Box::default(), None),
             Coding::Opus => Encoder::Opus(opus::Encoder::default()),
+            Coding::G729 => Encoder::G729(None, None),
+        }
+    }
+
+    /// Like [`Encoder::new`], with the program that encodes G.729.
+    pub(crate) fn with_program(coding: Coding, g729: Option<&G729Link>) -> Encoder {
+        match g729.filter(|_| coding == Coding::G729) {
+            Some(program) => Encoder::G729(program.0.open(), None),
+            None => Encoder::new(coding),
         }
     }
 
@@ -149,6 +167,20 @@ impl Encoder {
                 to.iter_mut().zip(pairs).for_each(|(octet, pair)| *octet = encoder.encode(*pair));
             }),
             Encoder::Opus(encoder) => return encoder.encode(frame, to),
+            Encoder::G729(encoder, resampler) => {
+                let mut encoded = None;
+                in_band(Band::Narrow, frame, resampler, |samples| {
+                    encoded = encoder
+                        .as_mut()
+                        .zip(samples.try_into().ok())
+                        .and_then(|(own, frame)| own.exchange(frame));
+                });
+                return to
+                    .iter_mut()
+                    .zip(encoded.into_iter().flatten())
+                    .map(|(to, octet)| *to = octet)
+                    .count();
+            }
         }
         FRAME
     }
@@ -193,7 +225,7 @@ mod tests {
                 assert!((0.85..1.15).contains(&level), "{codec:?} {band:?}: {level}");
             }
         }
-        assert_eq!(Coding::of(&codec("G729", 8000, 1)), None);
+        assert_eq!(Coding::of(&codec("iLBC", 8000, 1)), None);
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! The interfaces through which the fax process and audio streams exchange media with one end of a session.
+//! The interfaces through which the fax process, the G.729 encoder and audio streams exchange media with one end of a
+//! session.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -80,3 +81,30 @@ impl PartialEq for StreamLink {
 }
 
 impl Eq for StreamLink {}
+
+/// 20 ms of G.729.
+pub type G729Frame = [u8; 20];
+
+/// The program that encodes G.729. Media workers call these methods, so they must not block.
+pub trait G729Program: Debug + Send + Sync {
+    /// A new encoder, unless the program has too many.
+    fn open(&self) -> Option<Box<dyn G729Encoder>>;
+}
+
+/// One stream's encoder in that program.
+pub trait G729Encoder: Debug + Send {
+    /// Hands a frame over, and returns the oldest earlier one that has been encoded.
+    fn exchange(&mut self, frame: Samples) -> Option<G729Frame>;
+}
+
+/// A shared handle to a [`G729Program`]. Clones compare equal.
+#[derive(Debug, Clone)]
+pub struct G729Link(pub Arc<dyn G729Program>);
+
+impl PartialEq for G729Link {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::addr_eq(Arc::as_ptr(&self.0), Arc::as_ptr(&other.0))
+    }
+}
+
+impl Eq for G729Link {}

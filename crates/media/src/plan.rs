@@ -37,6 +37,8 @@ pub struct MediaPlan {
     /// Streams that have not sent yet start at this [sequence number](crate::stream::first_sequence) instead of a
     /// random one.
     pub first_sequence: Option<u16>,
+    /// The encoder of G.729. The code that applies the plan fills it in, if the node has one.
+    pub g729: Option<crate::external::G729Link>,
 }
 
 /// The kind of media that an end carries.

@@ -2,6 +2,7 @@
 //! [`ProcessorPlan`] and a match arm in [`new`].
 
 mod call_recorder;
+mod comfort_noise;
 mod dtmf;
 mod external;
 mod filler;
@@ -71,12 +72,22 @@ pub(crate) struct DecodedPacket<'a> {
     /// The same audio at 16 kHz. Empty for a narrowband codec.
     pub(crate) wide: &'a [i16],
     pub(crate) kind: PayloadKind,
+    /// The sender pauses after this packet, with noise of this level (RMS).
+    pub(crate) comfort_noise: Option<u16>,
 }
 
 impl<'a> DecodedPacket<'a> {
     /// A packet of narrowband audio.
     pub(crate) fn narrowband(end: EndId, time: u32, samples: &'a [i16]) -> Self {
-        DecodedPacket { end, time, payload: &[], samples, wide: &[], kind: PayloadKind::Audio }
+        DecodedPacket {
+            end,
+            time,
+            payload: &[],
+            samples,
+            wide: &[],
+            kind: PayloadKind::Audio,
+            comfort_noise: None,
+        }
     }
 
     /// The audio in the band of its codec.
@@ -110,11 +121,6 @@ pub(crate) trait Processor: Debug + Send {
 
     /// Handles a packet received at any end of the session.
     fn on_packet(&mut self, _packet: DecodedPacket<'_>, _events: &mut VecDeque<Event>) {}
-
-    /// Whether it records or streams the parties' audio. Only then is a codec decoded that Tandem otherwise relays.
-    fn is_listener(&self) -> bool {
-        false
-    }
 
     /// Returns the next frame that is due. Call every 20 ms until it returns `None`.
     fn poll_frame(&mut self, _now_us: u64, _events: &mut VecDeque<Event>) -> Option<Frame> {

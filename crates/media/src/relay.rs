@@ -181,6 +181,7 @@ impl Relay {
             let former = end.change_party(now_us, plan.end(id)).filter(|_| self.former.len() < FORMER_MAX);
             self.former.extend(former);
             end.apply(now_us, plan.end(id));
+            end.g729.clone_from(&plan.g729);
             end.incoming.expect_audio(plan.detect_media_timeout);
             end.latch.expect_audio(plan.detect_media_timeout);
             let reading = end.reading(now_us);

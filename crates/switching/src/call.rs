@@ -94,6 +94,8 @@ pub struct Settings {
     pub rtp_ipv6: Option<std::net::Ipv6Addr>,
     /// Set if parties inside the node's NAT get its local RTP address.
     pub nat: Option<Arc<tandem_state::nodes::nat::Nat>>,
+    /// The codecs that this node can transcode.
+    pub codecs: tandem_sip::sdp::own::Codecs,
 }
 
 impl Default for Settings {
@@ -106,6 +108,7 @@ impl Default for Settings {
             second_fingerprint: "".into(),
             rtp_ipv6: None,
             nat: None,
+            codecs: Default::default(),
         }
     }
 }

@@ -1,11 +1,12 @@
-//! Decodes G.729 for recordings and streams. Tandem neither offers nor encodes this codec.
+//! Decodes G.729. Its encoder is a program of its own (decision 0193).
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use oxideav_core::{Decoder as _, Frame, Packet, TimeBase};
+use oxideav_g729::annex_b::dequant_sid_energy_db;
 use oxideav_g729::codec::G729Decoder;
 
-use crate::plan::Codec;
+use crate::audio::round_to_i16;
 
 /// The octets of 10 ms.
 const FRAME_OCTETS: usize = 10;
@@ -15,14 +16,15 @@ const PAYLOAD_MAX: usize = 12 * FRAME_OCTETS;
 #[derive(Debug, Default)]
 pub(crate) struct Decoder(Box<G729Decoder>);
 
-impl Decoder {
-    /// Annex A has the same bit stream, and some devices name it.
-    pub(crate) fn of(codec: &Codec) -> Option<Decoder> {
-        let is_g729 = ["G729", "G729A"].iter().any(|name| codec.name.eq_ignore_ascii_case(name));
-        (is_g729 && codec.clock_rate == 8_000).then(Decoder::default)
-    }
+/// The level of the noise that a payload's last frame describes, if that is a SID of Annex B (RFC 3551 section 4.5.6).
+pub(super) fn comfort_noise(payload: &[u8]) -> Option<u16> {
+    let (_, [_, last]) = payload.as_chunks::<FRAME_OCTETS>() else { return None };
+    let decibels = dequant_sid_energy_db((last >> 1) & 0x1f);
+    Some(round_to_i16(10_f32.powf(decibels / 20.0)).unsigned_abs())
+}
 
-    /// Appends the speech. A shorter frame at the end is comfort noise (RFC 3551 section 4.5.6), and is left out.
+impl Decoder {
+    /// Appends the speech. A shorter frame at the end is left out.
     pub(super) fn decode(&mut self, payload: &[u8], samples: &mut Vec<i16>) {
         let whole = payload.len().min(PAYLOAD_MAX) / FRAME_OCTETS * FRAME_OCTETS;
         let packet =

@@ -46,10 +46,6 @@ impl CallRecorder {
 }
 
 impl Processor for CallRecorder {
-    fn is_listener(&self) -> bool {
-        true
-    }
-
     /// The recording continues when a handover replaces one of its ends.
     fn update(&mut self, plan: &ProcessorPlan) -> bool {
         match plan {

@@ -72,7 +72,15 @@ mod tests {
         let mut send = |time, payload: &[u8]| {
             let kind = PayloadKind::TelephoneEvent;
             detector.on_packet(
-                DecodedPacket { end: EndId(0), time, payload, samples: &[], wide: &[], kind },
+                DecodedPacket {
+                    end: EndId(0),
+                    time,
+                    payload,
+                    samples: &[],
+                    wide: &[],
+                    kind,
+                    comfort_noise: None,
+                },
                 &mut events,
             );
         };

@@ -100,10 +100,6 @@ impl StreamProcessor {
 }
 
 impl Processor for StreamProcessor {
-    fn is_listener(&self) -> bool {
-        true
-    }
-
     fn update(&mut self, plan: &ProcessorPlan) -> bool {
         match plan {
             ProcessorPlan::Stream(plan) if plan.link == self.plan.link => self.plan = plan.clone(),

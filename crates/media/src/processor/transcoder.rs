@@ -3,6 +3,7 @@
 
 use std::collections::VecDeque;
 
+use super::comfort_noise::ComfortNoise;
 use super::jitter_buffer::JitterBuffer;
 use super::{DecodedPacket, Event, FRAME, Frame, PayloadKind, Processor};
 use crate::plan::{EndId, ProcessorPlan};
@@ -21,11 +22,20 @@ pub(super) struct Transcoder {
     /// The next expected timestamp, in samples.
     next: Option<u32>,
     frames: u32,
+    /// Set while the sender pauses, if it has described its background.
+    noise: Option<ComfortNoise>,
 }
 
 impl Transcoder {
     pub(super) fn new(from: EndId, to: EndId) -> Self {
-        Transcoder { from, to, buffer: JitterBuffer::with_capacity(BUFFER_FRAMES), next: None, frames: 0 }
+        Transcoder {
+            from,
+            to,
+            buffer: JitterBuffer::with_capacity(BUFFER_FRAMES),
+            next: None,
+            frames: 0,
+            noise: None,
+        }
     }
 }
 
@@ -35,7 +45,17 @@ impl Processor for Transcoder {
     }
 
     fn on_packet(&mut self, packet: DecodedPacket<'_>, _: &mut VecDeque<Event>) {
-        if packet.end != self.from || packet.kind != PayloadKind::Audio || packet.samples.is_empty() {
+        if packet.end != self.from || packet.kind != PayloadKind::Audio {
+            return;
+        }
+        if self.noise.is_some() && !packet.samples.is_empty() {
+            // The noise has filled the pause.
+            (self.noise, self.next) = (None, None);
+        }
+        if let Some(level) = packet.comfort_noise {
+            self.noise = Some(ComfortNoise::updated(self.noise.take(), level));
+        }
+        if packet.samples.is_empty() {
             return;
         }
         let pause = packet.time.wrapping_sub(self.next.unwrap_or(packet.time));
@@ -55,8 +75,8 @@ impl Processor for Transcoder {
         self.buffer.push(packet);
     }
 
-    fn poll_frame(&mut self, _: u64, _: &mut VecDeque<Event>) -> Option<Frame> {
-        let samples = self.buffer.pop_frame()?;
+    fn poll_frame(&mut self, now_us: u64, _: &mut VecDeque<Event>) -> Option<Frame> {
+        let samples = self.buffer.pop_frame().or_else(|| self.noise.as_mut()?.poll(now_us))?;
         self.frames = self.frames.wrapping_add(1);
         Some(Frame { to: self.to, number: self.frames, samples })
     }
@@ -81,5 +101,19 @@ mod tests {
         assert_eq!(hear(1_400, 240), [3, 4]);
         assert_eq!(hear(1_960, 160), [7], "two frames were lost");
         assert!(hear(1_160, 160).is_empty(), "too late");
+    }
+
+    #[test]
+    fn a_pause_with_comfort_noise_is_filled_until_the_speech_goes_on() {
+        let (mut transcoder, mut events) = (Transcoder::new(EndId(0), EndId(1)), VecDeque::new());
+        let sid = DecodedPacket { comfort_noise: Some(100), ..DecodedPacket::narrowband(EndId(0), 0, &[]) };
+        transcoder.on_packet(sid, &mut events);
+        let frames: Vec<Frame> =
+            (0..=50).filter_map(|tick| transcoder.poll_frame(tick * 20_000, &mut events)).collect();
+        let power = frames[49].samples.iter().map(|sample| i32::from(*sample).pow(2)).sum::<i32>() / 160;
+        assert!(frames.len() == 50 && (80 * 80..120 * 120).contains(&power), "{} {power}", frames.len());
+        transcoder.on_packet(DecodedPacket::narrowband(EndId(0), 8_000, &[7; 160]), &mut events);
+        let next = [0, 1].map(|_| transcoder.poll_frame(1_100_000, &mut events).map(|frame| frame.number));
+        assert_eq!(next, [Some(51), None]);
     }
 }

@@ -50,6 +50,7 @@ pub(super) struct End {
     /// Until when a relayed DTMF event takes the place of generated audio.
     pub(super) relayed_event_until_us: u64,
     pub(super) packetizer: Option<Box<Packetizer>>,
+    pub(super) g729: Option<crate::external::G729Link>,
     /// The payload type of DTMF events to report, and the timestamp of the last event.
     dtmf_payload_type: Option<u8>,
     last_dtmf_timestamp: Option<u32>,
@@ -103,6 +104,7 @@ impl End {
             dtmf: None,
             relayed_event_until_us: 0,
             packetizer: None,
+            g729: None,
             dtmf_payload_type: None,
             last_dtmf_timestamp: None,
             withholds_codes: false,

@@ -1,7 +1,7 @@
 //! Regroups the 20 ms frames that Tandem generates into the packet time that a party asked for (`a=ptime`).
 //!
-//! This applies to G.711 and G.722, which have one octet for each tick of the RTP clock. Every Opus receiver accepts 20
-//! ms.
+//! This applies to G.711 and G.722, which have one octet for each tick of the RTP clock, and to G.729, which has one for
+//! eight. Every Opus receiver accepts 20 ms.
 
 use crate::codec::ENCODED_MAX;
 use crate::plan::EndId;
@@ -11,7 +11,7 @@ const OCTETS_PER_MS: usize = 8;
 
 #[derive(Debug)]
 pub(super) struct Packetizer {
-    /// The payload length of a packet.
+    /// The payload length of a packet of G.711.
     octets: usize,
     buffer: Vec<u8>,
     /// The source and number of the frame that continues the buffer.
@@ -49,13 +49,17 @@ impl Packetizer {
         if self.next.replace((source, following)) != Some((source, number)) {
             self.buffer.clear();
         }
+        let ticks_per_octet = FRAME.checked_div(frame.len())?;
+        // G.729 comes in frames of 10 ms.
+        let len =
+            if ticks_per_octet > 1 { self.octets / (FRAME / 2) * (frame.len() / 2) } else { self.octets };
         self.buffer.extend(frame);
         let mut payload = [0; ENCODED_MAX];
-        payload.get_mut(..self.octets)?.copy_from_slice(self.buffer.get(..self.octets)?);
+        payload.get_mut(..len)?.copy_from_slice(self.buffer.get(..len)?);
         let end = following.wrapping_mul(u32::try_from(FRAME).ok()?);
-        let timestamp = end.wrapping_sub(u32::try_from(self.buffer.len()).ok()?);
-        self.buffer.drain(..self.octets);
+        let timestamp = end.wrapping_sub(u32::try_from(self.buffer.len() * ticks_per_octet).ok()?);
+        self.buffer.drain(..len);
         self.sequence = self.sequence.wrapping_add(1);
-        Some(Packet { sequence: self.sequence, timestamp, payload, len: self.octets })
+        Some(Packet { sequence: self.sequence, timestamp, payload, len })
     }
 }

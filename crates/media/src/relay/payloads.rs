@@ -56,11 +56,10 @@ impl Payloads {
         Coding::of(self.codec(number)?)
     }
 
-    /// The payload type for generated audio: the first negotiated one that Tandem can encode.
+    /// The payload type for generated audio: the first negotiated one that Tandem can encode, and G.729 last.
     pub(super) fn send_codec(&self) -> Option<(u8, Coding)> {
-        self.negotiated
-            .iter()
-            .find_map(|negotiated| Some((negotiated.number, Coding::of(&negotiated.codec)?)))
+        let all = || self.negotiated.iter().filter_map(|one| Some((one.number, Coding::of(&one.codec)?)));
+        all().find(|(_, coding)| *coding != Coding::G729).or_else(|| all().next())
     }
 
     /// The band of the codec for generated audio.

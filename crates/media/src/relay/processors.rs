@@ -166,12 +166,10 @@ impl Relay {
     pub(super) fn feed_processors(&mut self, id: EndId, header: Header, packet: &[u8]) {
         let mut audio = std::mem::take(&mut self.decoded);
         audio.clear();
-        let has_listener = self.processors.iter().any(|processor| processor.is_listener());
         let Some(end) = self.end_mut(id) else { return };
         let (number, payload) = (header.payload_type, packet::payload(packet));
         let audio_coding = end.payloads.coding(number);
-        let decoder = if audio_coding.is_some() || has_listener { end.decoder_for(number) } else { None };
-        let kind = match decoder {
+        let kind = match end.decoder_for(number) {
             Some(decoder) => {
                 decoder.decode(payload, &mut audio);
                 PayloadKind::Audio
@@ -179,8 +177,15 @@ impl Relay {
             None => end.payloads.kind(number),
         };
         let time = header.timestamp / audio_coding.map_or(1, Coding::ticks_per_sample);
-        let decoded =
-            DecodedPacket { end: id, time, payload, samples: &audio.narrow, wide: &audio.wide, kind };
+        let decoded = DecodedPacket {
+            end: id,
+            time,
+            payload,
+            samples: &audio.narrow,
+            wide: &audio.wide,
+            kind,
+            comfort_noise: audio.comfort_noise,
+        };
         self.processors.iter_mut().for_each(|processor| processor.on_packet(decoded, &mut self.events));
         self.decoded = audio;
     }
@@ -201,9 +206,7 @@ impl End {
     /// `None` if the payload type is no audio that Tandem can decode.
     fn decoder_for(&mut self, number: u8) -> Option<&mut Decoder> {
         if self.decoder.as_ref().is_none_or(|(known, _)| *known != number) {
-            let codec = self.payloads.codec(number)?;
-            let decoder = Coding::of(codec).map(Decoder::new).or_else(|| Decoder::of_relayed(codec))?;
-            self.decoder = Some((number, decoder));
+            self.decoder = Some((number, Decoder::new(self.payloads.coding(number)?)));
         }
         self.decoder.as_mut().map(|(_, decoder)| decoder)
     }
@@ -216,7 +219,7 @@ impl End {
         if self.encoder.as_ref().is_some_and(|(known, _)| *known != number) {
             self.encoder = None;
         }
-        &mut self.encoder.get_or_insert_with(|| (number, Encoder::new(coding))).1
+        &mut self.encoder.get_or_insert_with(|| (number, Encoder::with_program(coding, self.g729.as_ref()))).1
     }
 
     /// Writes the payload that a conference's silent participants share, and returns its length.
@@ -226,6 +229,9 @@ impl End {
         mixer: &mut ConferenceMixer,
         out: &mut [u8],
     ) -> Option<usize> {
+        if codec.1 == Coding::G729 {
+            return Some(self.encode(codec, &mixer.full_mix(Band::Narrow, false), out));
+        }
         let (payload, encoder) = mixer.encoded_mix(codec.1)?;
         out.get_mut(..payload.len())?.copy_from_slice(payload);
         self.encoder_for(codec).follow(encoder);
@@ -244,9 +250,9 @@ impl End {
         let (payload_type, coding) = self.payloads.send_codec().filter(|_| !self.withholds_audio(now_us))?;
         if self.packetizer.is_some() && coding != Coding::Opus {
             let mut frame = [0; FRAME];
-            encode_payload(self, (payload_type, coding), &mut frame).filter(|length| *length == FRAME)?;
+            let length = encode_payload(self, (payload_type, coding), &mut frame)?;
             let Packet { sequence, timestamp, payload, len } =
-                self.packetizer.as_mut()?.push((source, number), &frame)?;
+                self.packetizer.as_mut()?.push((source, number), frame.get(..length)?)?;
             let header = Header { marker: false, payload_type, sequence, timestamp, ssrc: 0 };
             return self.write_packet(now_us, source, (header, RATE), out, |_, out| {
                 out.get_mut(..len)?.copy_from_slice(payload.get(..len)?);

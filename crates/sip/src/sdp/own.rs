@@ -11,10 +11,41 @@ type Entry = (u8, &'static str, u32, u8);
 /// The supported codecs (RFC 3551, RFC 7587).
 const SUPPORTED: [Entry; 4] =
     [(8, "PCMA", 8000, 1), (0, "PCMU", 8000, 1), (9, "G722", 8000, 1), (107, "opus", 48_000, 2)];
+/// G.729, which only a party without any other supported codec gets. Some devices name its Annex A, which has the
+/// same bit stream.
+const G729: [Entry; 2] = [(18, "G729", 8000, 1), (18, "G729A", 8000, 1)];
 /// The number of leading entries that are narrowband (G.711). The others are wideband.
 const G711_ENTRIES: usize = 2;
 /// DTMF (RFC 4733), with the payload type that most phones use.
 const TELEPHONE_EVENT: (u8, &str) = (101, "telephone-event");
+
+/// The codecs that a node can encode.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum Codecs {
+    #[default]
+    BuiltIn,
+    /// Also G.729, by the program `tandem-g729`.
+    WithG729,
+}
+
+impl Codecs {
+    fn optional(self) -> &'static [Entry] {
+        if self == Codecs::WithG729 { &G729 } else { &[] }
+    }
+
+    /// Whether they include the codec with this [label](Codec::label).
+    pub fn contains(self, label: &str) -> bool {
+        SUPPORTED.iter().chain(self.optional()).any(|entry| codec(*entry).label().eq_ignore_ascii_case(label))
+    }
+
+    /// The first preferred codec of an offer, or else its first supported one.
+    pub fn choose(self, preference: Preference, offered: &[Codec]) -> Option<&Codec> {
+        let first_of = |entries: &[Entry]| {
+            offered.iter().find(|codec| entries.iter().any(|one| is_same_codec(codec, one)))
+        };
+        [preference.codecs(), &SUPPORTED, self.optional()].into_iter().find_map(first_of)
+    }
+}
 
 /// The codecs that Tandem chooses where a party supports several.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,22 +75,14 @@ impl Preference {
             Preference::Theirs => &SUPPORTED,
         }
     }
-
-    /// The first preferred codec of an offer, or else its first supported one.
-    pub fn choose(self, offered: &[Codec]) -> Option<&Codec> {
-        let first_of = |entries: &[Entry]| {
-            offered.iter().find(|codec| entries.iter().any(|one| is_same_codec(codec, one)))
-        };
-        first_of(self.codecs()).or_else(|| first_of(&SUPPORTED))
-    }
 }
 
 /// Answers an offer with one codec, plus DTMF. Returns `None` if no offered codec is supported.
-pub fn answer(offer: &Sdp, ours: &LocalMedia<'_>, preference: Preference) -> Option<Sdp> {
+pub fn answer(offer: &Sdp, ours: &LocalMedia<'_>, (own, preference): (Codecs, Preference)) -> Option<Sdp> {
     let mut sdp = relay::main_line_only(relay::rewrite(offer, ours));
     let line = sdp.media.iter_mut().find(|line| line.port != 0)?;
     let codecs = line.codecs();
-    let voice = preference.choose(&codecs)?;
+    let voice = own.choose(preference, &codecs)?;
     // Prefer the telephone-event with the audio codec's clock rate (RFC 4733 section 2.1).
     let events = || codecs.iter().filter(|codec| codec.is_telephone_event());
     let events = events().find(|codec| codec.clock_rate == voice.clock_rate).or_else(|| events().next());
@@ -72,11 +95,6 @@ pub fn answer(offer: &Sdp, ours: &LocalMedia<'_>, preference: Preference) -> Opt
     Some(sdp)
 }
 
-/// Whether Tandem supports the codec with this [label](Codec::label).
-pub fn is_supported(label: &str) -> bool {
-    SUPPORTED.into_iter().any(|entry| codec(entry).label() == label)
-}
-
 fn codec((payload_type, name, clock_rate, channels): Entry) -> Codec {
     Codec { payload_type, name: name.to_owned(), clock_rate, channels, fmtp: None }
 }
@@ -86,8 +104,14 @@ fn is_same_codec(codec: &Codec, (_, name, clock_rate, channels): &Entry) -> bool
 }
 
 /// An offer with all supported codecs, the preferred ones first.
-pub fn offer(session_id: u64, version: u64, address: &str, port: u16, preference: Preference) -> Sdp {
-    let mut entries = SUPPORTED;
+pub fn offer(
+    session_id: u64,
+    version: u64,
+    address: &str,
+    port: u16,
+    (own, preference): (Codecs, Preference),
+) -> Sdp {
+    let mut entries: Vec<Entry> = SUPPORTED.iter().chain(own.optional().first()).copied().collect();
     entries.sort_by_key(|entry| !preference.codecs().contains(entry));
     Sdp { media: vec![line_with(port, &entries)], ..Sdp::new(session_id, version, address) }
 }
@@ -122,7 +146,7 @@ mod tests {
     fn answered_with(lines: &str, preference: Preference) -> Option<String> {
         let offer = format!("v=0\r\no=- 1 1 IN IP4 10.0.0.1\r\ns=-\r\nc=IN IP4 10.0.0.1\r\nt=0 0\r\n{lines}");
         let ours = LocalMedia { session_id: 7, version: 3, address: "192.0.2.1", ports: &[Some(4000)] };
-        let text = answer(&Sdp::parse(&offer).unwrap(), &ours, preference)?.to_string();
+        let text = answer(&Sdp::parse(&offer).unwrap(), &ours, (Codecs::BuiltIn, preference))?.to_string();
         let (_, media) = text.split_once("m=")?;
         Some(media.replace("\r\n", "|"))
     }
@@ -158,10 +182,25 @@ mod tests {
     }
 
     #[test]
+    fn g729_is_the_last_resort() {
+        let offered = |entries: &[Entry]| entries.iter().copied().map(codec).collect::<Vec<_>>();
+        let chosen = |own: Codecs, entries| {
+            own.choose(Preference::Theirs, &offered(entries)).map(|one| one.payload_type)
+        };
+        assert_eq!(chosen(Codecs::WithG729, &[G729[0], SUPPORTED[1]]), Some(0));
+        assert_eq!(
+            [Codecs::WithG729, Codecs::BuiltIn].map(|own| chosen(own, &[(18, "G729a", 8000, 1)])),
+            [Some(18), None]
+        );
+        let text = offer(7, 3, "192.0.2.1", 4000, (Codecs::WithG729, Preference::Wideband)).to_string();
+        assert!(text.contains("m=audio 4000 RTP/AVP 9 107 8 0 18 101\r\n"), "{text}");
+    }
+
+    #[test]
     fn an_offer_lists_all_supported_codecs() {
-        let text = offer(7, 3, "192.0.2.1", 4000, Preference::Wideband).to_string();
+        let text = offer(7, 3, "192.0.2.1", 4000, (Codecs::BuiltIn, Preference::Wideband)).to_string();
         assert!(text.contains("m=audio 4000 RTP/AVP 9 107 8 0 101\r\n"), "{text}");
-        let text = offer(7, 3, "192.0.2.1", 4000, Preference::Theirs).to_string();
+        let text = offer(7, 3, "192.0.2.1", 4000, (Codecs::BuiltIn, Preference::Theirs)).to_string();
         assert!(text.contains("m=audio 4000 RTP/AVP 8 0 9 107 101\r\n"), "{text}");
         assert!(text.contains("a=rtpmap:107 opus/48000/2\r\n"), "{text}");
         assert!(text.contains("a=rtpmap:8 PCMA/8000\r\n") && text.contains("a=sendrecv\r\n"), "{text}");

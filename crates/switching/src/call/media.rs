@@ -199,13 +199,15 @@ impl Leg {
         let (session_id, version) = (self.media.local.session_id(), self.media.local.version());
         let local_address = self.rtp_address();
         let sdp = match offer {
-            Some(offer) => self.with_local_ports(offer, |ours| own::answer(offer, ours, preference))?,
+            Some(offer) => self.with_local_ports(offer, |ours| {
+                own::answer(offer, ours, (self.media.own_codecs, preference))
+            })?,
             None => own::offer(
                 session_id,
                 version,
                 &local_address.ip().to_string(),
                 local_address.port(),
-                preference,
+                (self.media.own_codecs, preference),
             ),
         };
         Some(self.set_local_sdp(sdp))
@@ -215,7 +217,7 @@ impl Leg {
     pub(super) fn band(&self) -> Preference {
         let offered = || {
             let codecs = self.media.remote.parsed()?.audio()?.codecs();
-            Some(Preference::Theirs.choose(&codecs)?.label())
+            Some(self.media.own_codecs.choose(Preference::Theirs, &codecs)?.label())
         };
         let codec = if self.dialog.is_confirmed() { self.negotiated_codec() } else { offered() };
         Preference::like(&codec.unwrap_or_default())
@@ -375,7 +377,7 @@ impl Leg {
         let [_, wanted] = &codecs;
         let is_agreed = || self.payloads().iter().any(|own| own.codec == payload(wanted.clone()).codec);
         let can_change = self.shares_codec_with(other) && (!self.is_link() || is_agreed());
-        if can_change || !codecs.iter().all(|codec| own::is_supported(&codec.label())) {
+        if can_change || !codecs.iter().all(|codec| self.media.own_codecs.contains(&codec.label())) {
             return None;
         }
         let mut sdp = Sdp::parse(self.media.local.text()?).ok()?;

@@ -6,7 +6,6 @@
 mod codec_change;
 mod plan;
 
-use tandem_sip::sdp::own;
 use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal};
 use tandem_state::{CallEvent, LegId};
 
@@ -167,10 +166,10 @@ fn require(condition: bool, refusal: ControlRefusal) -> Result<(), ControlRefusa
 impl Leg {
     /// Whether Tandem can encode and decode the leg's audio.
     pub(in crate::call) fn has_own_codec(&self) -> bool {
-        self.negotiated_codec().is_some_and(|codec| own::is_supported(&codec))
+        self.negotiated_codec().is_some_and(|codec| self.media.own_codecs.contains(&codec))
     }
 
     pub(in crate::call) fn has_relayed_codec(&self) -> bool {
-        self.negotiated_codec().is_some_and(|codec| !own::is_supported(&codec))
+        self.negotiated_codec().is_some_and(|codec| !self.media.own_codecs.contains(&codec))
     }
 }

@@ -79,9 +79,11 @@ impl Leg {
 
     /// The callee's offer for a caller whose INVITE had none. That caller cannot ask for other codecs, so it is also
     /// offered those that Tandem transcodes.
-    pub(in crate::call) fn with_transcodable_codecs(offer: &SdpText) -> SdpText {
+    pub(in crate::call) fn with_transcodable_codecs(&self, offer: &SdpText) -> SdpText {
         let is_supported = |sdp: &&Sdp| {
-            sdp.audio().and_then(Media::primary_codec).is_some_and(|codec| own::is_supported(&codec.label()))
+            sdp.audio()
+                .and_then(Media::primary_codec)
+                .is_some_and(|codec| self.media.own_codecs.contains(&codec.label()))
         };
         let Some(mut sdp) = offer.parsed().filter(is_supported).map(Cow::Borrowed) else {
             return offer.clone();
@@ -95,7 +97,7 @@ impl Leg {
         let chosen = answer.parsed().and_then(Sdp::audio).and_then(Media::primary_codec);
         let offered = self.media.remote.parsed().and_then(Sdp::audio);
         chosen.zip(offered).is_some_and(|(chosen, offered)| {
-            own::is_supported(&chosen.label()) && offered.payload_type_for(&chosen).is_none()
+            self.media.own_codecs.contains(&chosen.label()) && offered.payload_type_for(&chosen).is_none()
         })
     }
 

@@ -69,9 +69,10 @@ impl LegMedia {
 }
 
 impl Leg {
-    /// Gives the leg the families of this node. It must precede the leg's first SDP.
+    /// Gives the leg the families and the codecs of this node. It must precede the leg's first SDP.
     pub(super) fn use_families(&mut self, settings: &Settings) {
         self.media.families.ipv6 = settings.rtp_ipv6;
+        self.media.own_codecs = settings.codecs;
         self.media.families.nat.clone_from(&settings.nat);
     }
 

@@ -16,6 +16,8 @@ pub(in crate::call) struct LegMedia {
     pub(in crate::call) local: OwnSdp,
     pub(in crate::call) remote: PeerSdp,
     pub(in crate::call) codec: String,
+    /// The codecs that this node can transcode.
+    pub(in crate::call) own_codecs: tandem_sip::sdp::own::Codecs,
     /// The source of the party's RTP, if its signalling does not name that host.
     pub(in crate::call) rtp_host: Option<IpAddr>,
     pub(in crate::call) extra_streams: Vec<super::extra_streams::ExtraStream>,
@@ -46,6 +48,7 @@ impl LegMedia {
             local: OwnSdp::new(record.session_id, epoch, text(record.local_sdp)),
             remote: PeerSdp::restored(text(record.remote_sdp), holds),
             codec: record.codec,
+            own_codecs: Default::default(),
             rtp_host: record.rtp_host,
             extra_streams: Vec::new(),
             families: Default::default(),

@@ -249,7 +249,7 @@ impl Call {
             Stage::Invited { .. } if is_proposed => {}
             Stage::Invited { .. } => {
                 let has_offered = self.legs.caller.media.remote.is_known();
-                let sdp = if has_offered { sdp } else { Leg::with_transcodable_codecs(&sdp) };
+                let sdp = if has_offered { sdp } else { self.legs.caller.with_transcodable_codecs(&sdp) };
                 if self.legs.caller.relay_answer(&sdp).is_none() {
                     return self.finish(now, Cause::MediaNotAcceptable);
                 }

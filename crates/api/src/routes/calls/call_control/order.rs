@@ -137,13 +137,13 @@ impl ControlledCall {
     }
 }
 
-/// Whether Tandem cannot encode the codec with this label, such as `G729/8000`.
+/// Whether a node may be unable to encode the codec with this label, such as `G729/8000`.
 fn is_relayed(label: &str) -> bool {
     let mut parts = label.split('/');
     let name = parts.next().unwrap_or_default().to_owned();
     let Some(clock_rate) = parts.next().and_then(|rate| rate.parse().ok()) else { return false };
     let channels = parts.next().and_then(|count| count.parse().ok()).unwrap_or(1);
-    Coding::of(&Codec { name, clock_rate, channels }).is_none()
+    Coding::of(&Codec { name, clock_rate, channels }).is_none_or(|coding| coding == Coding::G729)
 }
 
 pub(super) fn require_support(view: &State) -> Result<(), Problem> {

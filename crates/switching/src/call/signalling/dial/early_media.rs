@@ -1,7 +1,6 @@
 //! Early media from the targets, and a trunk's limit on free two-way audio.
 
 use tandem_sip::message::Message;
-use tandem_sip::sdp::own;
 use tandem_state::LegId;
 
 use super::Dialling;
@@ -54,7 +53,9 @@ impl Legs {
         let Some(leg) = self.callees.iter_mut().find(|leg| leg.id == id) else { return false };
         let both = early_codec.and_then(|early_codec| Some((early_codec, leg.negotiated_codec()?)));
         let both = both.filter(|(early_codec, new)| {
-            early_codec != new && own::is_supported(early_codec) && own::is_supported(new)
+            early_codec != new
+                && leg.media.own_codecs.contains(early_codec)
+                && leg.media.own_codecs.contains(new)
         });
         let keeps = both.is_some();
         (self.caller.media.codec, leg.media.codec) = both.unwrap_or_default();
