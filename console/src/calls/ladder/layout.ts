@@ -21,6 +21,7 @@ export interface Arrow {
   offsetMs: number;
 }
 
+const nodeKey = (node: string): string => `node:${node}`;
 const startLine = ({ text }: SipMessage) => text.split(/\r?\n/, 1)[0] ?? "";
 const statusOf = (message: SipMessage) => Number(/^SIP\/2\.0 (\d{3})/.exec(startLine(message))?.[1] ?? 0);
 const header = ({ text }: SipMessage, names: string) =>
@@ -53,7 +54,7 @@ function lanesOf(messages: SipMessage[], carriers?: string[]): Lane[] {
   const others = new Map<string, Lane>();
   for (const message of messages) {
     const { node, local, remote, direction } = message;
-    if (!nodes.has(node)) nodes.set(node, { key: `node ${node}`, title: t("Node {node}", { node }), address: local });
+    if (!nodes.has(node)) nodes.set(node, { key: nodeKey(node), title: t("Node {node}", { node }), address: local });
     if (callers.has(remote) || others.has(remote)) continue;
     const isInvite = startLine(message).startsWith("INVITE ");
     const lane = (title: string) => ({ key: remote, title, address: remote });
@@ -88,7 +89,7 @@ export function layOut(trace: SipMessage[], carriers?: string[]): { lanes: Lane[
   const indexOf = (key: string) => lanes.findIndex((lane) => lane.key === key);
   const start = Date.parse(messages[0]?.at ?? "");
   const arrows = messages.map((message) => {
-    const [node, peer] = [indexOf(t("node {node}", { node: message.node })), indexOf(message.remote)];
+    const [node, peer] = [indexOf(nodeKey(message.node)), indexOf(message.remote)];
     const isIncoming = message.direction === "in";
     return {
       message,
