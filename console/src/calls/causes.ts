@@ -112,6 +112,12 @@ export const CAUSES: Record<string, Cause> = {
     t("Call again."),
     "cluster",
   ),
+  takeover_refused: failure(
+    t("Takeover refused"),
+    t("The carrier refused to move the call to another server, or a party hung up during the outage."),
+    t("Call again. The provider's trunk test shows whether a setting prevents this."),
+    "trunks",
+  ),
   internal: failure(
     t("Internal error"),
     t("The server had an internal error, or was at its call capacity."),

@@ -88,6 +88,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   trunk_down: [t("Trunk down"), trunk],
   trunk_unregistered: [t("Trunk not registered"), trunk],
   trunk_demoted: [t("Poor trunk quality"), trunk],
+  trunk_test_failed: [t("Trunk test failed"), trunk],
   fraud_block: [t("Suspected toll fraud"), ofTenant()],
   spend_limit: [t("Spend limit reached"), ofTenant()],
   spend_cap: [t("Spend cap reached"), () => "/settings?tab=caps"],

@@ -14,7 +14,7 @@ import { Losses, RestoredCopy } from "./Recovery";
 import { SurvivalMode } from "./SurvivalMode";
 
 /** The causes of calls that neither party wanted to end. */
-const FAULTS = ["node_lost", "node_shutdown", "no_media", "internal"];
+const FAULTS = ["node_lost", "node_shutdown", "takeover_refused", "no_media", "internal"];
 
 async function countFaultsToday(): Promise<number> {
   const since = new Date(new Date().setHours(0, 0, 0, 0)).toISOString();

@@ -2,18 +2,25 @@ import { Button, Group, Text } from "@mantine/core";
 import { useDisclosure } from "@mantine/hooks";
 import { api } from "../../api";
 import { ConfirmButton, DescriptionList, FormDialog, TextField } from "../../kit";
-import { formatNumber, humanize, useAction, useForm } from "../../kit";
+import { formatNumber, humanize, toast, useAction, useForm } from "../../kit";
 import { May } from "../../kit/rights";
 import type { Cluster, Member } from "./ClusterMap";
 
 const NO_REASON: { reason?: string } = {};
+
+const riskWarning = (trunks: string[]): string =>
+  `Calls may end on ${trunks.length === 1 ? "trunk" : "trunks"} ${trunks.join(", ")}: ` +
+  "the last trunk test could not move a call to another node.";
 
 function DrainDialog({ node, onClose }: { node: string; onClose: () => void }) {
   const form = useForm({
     initial: NO_REASON,
     onSubmit: (query) => api.post("/v1/cluster/nodes/{node}/drain", { path: { node }, query }),
     success: `Node ${node} is draining`,
-    onSuccess: onClose,
+    onSuccess: ({ trunks_at_risk: trunks = [] }) => {
+      if (trunks.length > 0) toast.warning(riskWarning(trunks));
+      onClose();
+    },
   });
   return (
     <FormDialog form={form} title={`Drain node ${node}?`} submitLabel="Drain" onClose={onClose}>
