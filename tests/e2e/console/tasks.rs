@@ -91,6 +91,7 @@ specs! {
     system: "system" in start,
     tickets: "tickets" in start,
     trash: "trash" in start,
+    trunk_test: "trunk-test" in start,
     webhooks: "webhooks" in start,
 }
 

@@ -3,16 +3,13 @@
 import { Button, Text } from "@mantine/core";
 import { Download } from "lucide-react";
 import { useEffect } from "react";
-import { saveFile, useGet } from "../../api";
+import { useGet } from "../../api";
 import { t } from "../../i18n";
 import { Loaded, Section } from "../../kit";
 import { Ladder } from "../ladder/Ladder";
-import type { SipMessage } from "../ladder/layout";
+import { saveTrace } from "../ladder/save";
 
 const RETENTION = t("Nodes keep SIP messages only in memory, and a busy node overwrites them within minutes.");
-
-const asText = (messages: SipMessage[]) =>
-  messages.map((m) => `${m.at} ${m.node} ${m.direction === "in" ? "from" : "to"} ${m.remote}\n${m.text}`).join("\n");
 
 export function SipTrace({ call, carriers, isLive }: { call: string; carriers?: string[]; isLive: boolean }) {
   // An ended call is not polled, so its messages stay on the page after the nodes drop them.
@@ -22,11 +19,7 @@ export function SipTrace({ call, carriers, isLive }: { call: string; carriers?: 
   useEffect(() => void refetch({ cancelRefetch: false }), [isLive, refetch]);
   const messages = trace.data?.items ?? [];
   const save = (
-    <Button
-      variant="default"
-      leftSection={<Download size={15} />}
-      onClick={() => saveFile(new Blob([asText(messages)], { type: "text/plain" }), `sip-${call}.txt`)}
-    >
+    <Button variant="default" leftSection={<Download size={15} />} onClick={() => saveTrace(messages, call)}>
       {t("Download")}
     </Button>
   );

@@ -52,8 +52,8 @@ function Row({ arrow, lanes }: { arrow: Arrow; lanes: Lane[] }) {
   );
 }
 
-export function Ladder({ messages, carriers }: { messages: SipMessage[]; carriers?: string[] }) {
-  const { lanes, arrows } = layOut(messages, carriers);
+export function Ladder({ messages, carriers, peer }: { messages: SipMessage[]; carriers?: string[]; peer?: string }) {
+  const { lanes, arrows } = layOut(messages, carriers, peer);
   return (
     <div className={classes.scroller}>
       <div className={classes.ladder} style={{ "--lanes": lanes.length } as CSSProperties}>

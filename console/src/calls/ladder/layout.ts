@@ -48,7 +48,7 @@ function inCausalOrder(messages: SipMessage[]): SipMessage[] {
 }
 
 /** The caller is on the left, then the nodes, then the parties that they called. */
-function lanesOf(messages: SipMessage[], carriers?: string[]): Lane[] {
+function lanesOf(messages: SipMessage[], carriers?: string[], peer?: string): Lane[] {
   const nodes = new Map<string, Lane>();
   const callers = new Map<string, Lane>();
   const others = new Map<string, Lane>();
@@ -58,7 +58,8 @@ function lanesOf(messages: SipMessage[], carriers?: string[]): Lane[] {
     if (callers.has(remote) || others.has(remote)) continue;
     const isInvite = startLine(message).startsWith("INVITE ");
     const lane = (title: string) => ({ key: remote, title, address: remote });
-    if (isInvite && direction === "in") callers.set(remote, lane(t("Caller")));
+    if (peer) others.set(remote, lane(peer));
+    else if (isInvite && direction === "in") callers.set(remote, lane(t("Caller")));
     else others.set(remote, lane(isInvite ? (carriers ? t("Carrier") : t("Callee")) : t("Party")));
   }
   // The lanes match the trunks only if each trunk was tried at one address of its own.
@@ -82,21 +83,24 @@ function labelOf(message: SipMessage): string {
   return header(message, "Content-Type|c").includes("application/sdp") ? `${label} (SDP)` : label;
 }
 
-/** `carriers` are the trunks that were tried, in order, if the call went only to carriers. */
-export function layOut(trace: SipMessage[], carriers?: string[]): { lanes: Lane[]; arrows: Arrow[] } {
+/**
+ * `carriers` are the trunks that were tried, in order, if the call went only to carriers. `peer` is the title of all
+ * other lanes than the nodes', if they are one party's.
+ */
+export function layOut(trace: SipMessage[], carriers?: string[], peer?: string): { lanes: Lane[]; arrows: Arrow[] } {
   const messages = inCausalOrder(trace);
-  const lanes = lanesOf(messages, carriers);
+  const lanes = lanesOf(messages, carriers, peer);
   const indexOf = (key: string) => lanes.findIndex((lane) => lane.key === key);
   const start = Date.parse(messages[0]?.at ?? "");
   const arrows = messages.map((message) => {
-    const [node, peer] = [indexOf(nodeKey(message.node)), indexOf(message.remote)];
+    const [node, remote] = [indexOf(nodeKey(message.node)), indexOf(message.remote)];
     const isIncoming = message.direction === "in";
     return {
       message,
       label: labelOf(message),
       tone: toneOf(statusOf(message)),
-      from: isIncoming ? peer : node,
-      to: isIncoming ? node : peer,
+      from: isIncoming ? remote : node,
+      to: isIncoming ? node : remote,
       offsetMs: Math.max(0, Date.parse(message.at) - start),
     };
   });

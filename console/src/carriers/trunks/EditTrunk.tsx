@@ -5,7 +5,10 @@ import { AdvancedSection, FormatSection, QualitySection } from "./advancedSectio
 import { type Trunk, toBody, validate } from "./model";
 import { AuthenticationSection, ConnectionSection, EmergencySection, MediaSection } from "./sections";
 import { PresetSection, RoutingSection } from "./sections";
+import { useSettingFocus } from "./settings";
+import { SignallingSection } from "./SignallingSection";
 import { TeamsSection } from "./teams";
+import { ScheduleSection } from "./test/ScheduleSection";
 
 function TrunkForm({ name, saved }: { name: string; saved: Trunk }) {
   const navigate = useNavigate();
@@ -14,10 +17,11 @@ function TrunkForm({ name, saved }: { name: string; saved: Trunk }) {
     initial: saved,
     draft: `trunk/${name}`,
     validate: (trunk) => validate(trunk, saved),
-    onSubmit: (trunk) => api.put("/v1/trunks/{key}", { path: { key: name }, body: toBody(trunk) }),
+    onSubmit: (trunk) => api.put("/v1/trunks/{key}", { path: { key: name }, body: toBody(trunk, saved) }),
     success: "Trunk saved",
     onSuccess: close,
   });
+  useSettingFocus();
   if (form.values.preset === "teams") {
     return (
       <Form form={form} onCancel={close}>
@@ -35,7 +39,9 @@ function TrunkForm({ name, saved }: { name: string; saved: Trunk }) {
       <EmergencySection />
       <PresetSection />
       <FormatSection />
+      <SignallingSection />
       <QualitySection />
+      <ScheduleSection trunk={form.values} saved={saved} />
       <AdvancedSection />
     </Form>
   );

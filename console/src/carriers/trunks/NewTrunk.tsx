@@ -17,10 +17,10 @@ export default function NewTrunk() {
     validate,
     onSubmit: (trunk) => {
       const name = tidyName(trunk.name);
-      return api.create("/v1/trunks/{key}", { path: { key: name }, body: toBody({ ...trunk, name }, true) });
+      return api.create("/v1/trunks/{key}", { path: { key: name }, body: toBody({ ...trunk, name }) });
     },
     success: "Trunk added",
-    onSuccess: (trunk) => navigate(trunkPath(trunk.name)),
+    onSuccess: (trunk) => navigate(trunkPath(trunk.name) + (trunk.teams ? "" : "?step=test")),
   });
   return (
     <Page title="Add trunk" breadcrumbs={[TRUNKS]} width="narrow">

@@ -1,16 +1,18 @@
 import { Alert, SimpleGrid } from "@mantine/core";
 import { Pencil, TriangleAlert } from "lucide-react";
+import type { ReactNode } from "react";
 import { api, useGet } from "../../api";
 import { formatPdd } from "../../dashboard/traffic";
 import { ConfirmButton, DescriptionList, LinkButton, Loaded, Page, Section, StatusBadge, TextLink } from "../../kit";
-import { formatPercent, useNavigate, useParam } from "../../kit";
+import { formatPercent, useNavigate, useParam, useUrlState } from "../../kit";
 import { May } from "../../kit/rights";
 import { TRUNKS, deckPath, trunkPath } from "../paths";
 import type { Trunk } from "./model";
-import { PRESETS } from "./presets";
+import { PRESETS, SOURCES } from "./presets";
 import { HealthBadge, RegistrationBadge, STATUS_POLL_MS } from "./status";
 import { authentication, channelUse, figure, formatMos, outboundPrefixes } from "./status";
 import { TeamsDetails } from "./teams";
+import { TrunkTests } from "./test/TrunkTests";
 import { RecentCalls, TrunkTraffic } from "./TrunkTraffic";
 
 function Problems({ trunk }: { trunk: Trunk }) {
@@ -59,10 +61,12 @@ function emergencyUse({ emergency_preferred, emergency_location }: Trunk): strin
   return `${emergency_preferred ? "Preferred" : "Not preferred"}, ${address}`;
 }
 
+const sourceLabel = (source: string): string => SOURCES.find(({ value }) => value === source)?.label ?? source;
+
 const NO_SOURCES = <StatusBadge tone="warning">None, so inbound calls are refused</StatusBadge>;
 
 function Settings({ trunk }: { trunk: Trunk }) {
-  const { rate_deck: deck, inbound_rate_deck: inbound } = trunk;
+  const { rate_deck: deck, inbound_rate_deck: inbound, source, calls_per_second: rate } = trunk;
   return (
     <Section title="Settings">
       <DescriptionList
@@ -71,6 +75,8 @@ function Settings({ trunk }: { trunk: Trunk }) {
           { label: "Authentication", value: authentication(trunk) },
           { label: "Outbound prefixes", value: outboundPrefixes(trunk) },
           { label: "Source addresses", value: trunk.from?.join(", ") || NO_SOURCES },
+          !!source && { label: "Sends SIP from", value: sourceLabel(source) },
+          !!rate && { label: "Calls per second", value: rate },
           { label: "Rate deck", value: deck && <TextLink href={deckPath(deck)}>{deck}</TextLink> },
           { label: "Inbound prices", value: inbound && <TextLink href={deckPath(inbound)}>{inbound}</TextLink> },
           { label: "Codecs", value: trunk.codecs?.join(", ") || "All" },
@@ -78,6 +84,30 @@ function Settings({ trunk }: { trunk: Trunk }) {
         ]}
       />
     </Section>
+  );
+}
+
+/** After "Add trunk", the test comes first. */
+function CarrierDetails({ name, trunk }: { name: string; trunk: Trunk }): ReactNode {
+  const [step, setStep] = useUrlState("step");
+  const isNew = step === "test";
+  const tests = (
+    <May to="GET /v1/trunks/{key}/tests">
+      <TrunkTests trunk={trunk} isNew={isNew} onSkip={() => setStep(null)} />
+    </May>
+  );
+  return (
+    <>
+      <Problems trunk={trunk} />
+      {isNew && tests}
+      <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
+        <Health trunk={trunk} />
+        <Settings trunk={trunk} />
+      </SimpleGrid>
+      {!isNew && tests}
+      <TrunkTraffic name={name} />
+      <RecentCalls name={name} />
+    </>
   );
 }
 
@@ -121,21 +151,7 @@ export default function TrunkPage() {
       actions={actions}
     >
       <Loaded query={query}>
-        {(trunk) =>
-          trunk.teams ? (
-            <TeamsDetails trunk={trunk} />
-          ) : (
-            <>
-              <Problems trunk={trunk} />
-              <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
-                <Health trunk={trunk} />
-                <Settings trunk={trunk} />
-              </SimpleGrid>
-              <TrunkTraffic name={name} />
-              <RecentCalls name={name} />
-            </>
-          )
-        }
+        {(trunk) => (trunk.teams ? <TeamsDetails trunk={trunk} /> : <CarrierDetails name={name} trunk={trunk} />)}
       </Loaded>
     </Page>
   );

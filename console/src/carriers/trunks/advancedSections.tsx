@@ -1,10 +1,32 @@
 // The sections of the trunk form that fine-tune an existing trunk.
 
 import { NumberInput } from "@mantine/core";
+import type { ReactNode } from "react";
 import { DurationField, FieldRow, HoursField, NumberField, SchemaFields, Section } from "../../kit";
-import { SelectField, TagsField, TextField, useField } from "../../kit";
+import { SearchSelect, SelectField, TagsField, TextField, useField } from "../../kit";
 import { PrefixesField } from "../fields";
-import { DID_LOCATIONS, FORWARDED_CALLER_IDS, FROM_USERS, IDENTITY_HEADERS, NUMBER_FORMATS } from "./presets";
+import { ASSERTED_NUMBERS, CALLER_LOCATIONS, DID_LOCATIONS, FORWARDED_CALLER_IDS, FROM_USERS } from "./presets";
+import { IDENTITY_HEADERS, NUMBER_FORMATS } from "./presets";
+
+function UserPhoneField(): ReactNode {
+  const label = "Add user=phone";
+  const { value, error, onChange } = useField<boolean | null>("user_phone", { label });
+  return (
+    <SearchSelect
+      label={label}
+      placeholder="As the preset"
+      searchable={false}
+      clearable
+      data={[
+        { value: "true", label: "To each URI with a phone number" },
+        { value: "false", label: "Never" },
+      ]}
+      error={error}
+      value={value?.toString() ?? null}
+      onChange={(next) => onChange(next ? next === "true" : undefined)}
+    />
+  );
+}
 
 export function FormatSection() {
   const override = { clearable: true, placeholder: "As the preset" };
@@ -14,8 +36,12 @@ export function FormatSection() {
         <SelectField name="called_format" label="Called number" options={NUMBER_FORMATS} {...override} />
         <SelectField name="caller_format" label="Caller ID" options={NUMBER_FORMATS} {...override} />
         <SelectField name="inbound_format" label="Inbound numbers" options={NUMBER_FORMATS} {...override} />
+        <UserPhoneField />
         <SelectField name="identity_header" label="Identity header" options={IDENTITY_HEADERS} {...override} />
+        <SelectField name="asserts" label="Asserted number" options={ASSERTED_NUMBERS} {...override} />
         <SelectField name="from_user" label="User in From" options={FROM_USERS} {...override} />
+        <TextField name="from_domain" label="Domain in From" placeholder="The SIP domain" />
+        <SelectField name="caller_in" label="Location of the caller ID" options={CALLER_LOCATIONS} {...override} />
         <SelectField
           name="dialled_in"
           label="Location of the DID"

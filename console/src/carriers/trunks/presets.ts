@@ -1,6 +1,7 @@
 // The labels of a trunk's presets and formats. The examples are those of the trunks guide.
 
 import type { Schemas } from "../../api";
+import type { Option } from "../../kit";
 
 export const PRESETS: Record<Schemas["TrunkPreset"], { label: string; description: string; example: string }> = {
   e164: { label: "Standard E.164", description: "All numbers start with +.", example: "+442079460123" },
@@ -19,6 +20,16 @@ export const PRESETS: Record<Schemas["TrunkPreset"], { label: string; descriptio
   account_ppi: {
     label: "Account with PPI",
     description: "Sends the user name in From, and the caller ID in P-Preferred-Identity.",
+    example: "+442079460123",
+  },
+  uk: {
+    label: "UK carrier",
+    description: "From has the presentation number, and P-Asserted-Identity the network number.",
+    example: "+442079460123",
+  },
+  single_pbx: {
+    label: "Single PBX",
+    description: "Calls leave from the registered address, and assert the customer's own DID.",
     example: "+442079460123",
   },
   teams: {
@@ -49,6 +60,22 @@ export const DID_LOCATIONS = [
   { value: "request_uri", label: "Request-URI" },
   { value: "to", label: "To header" },
   { value: "p_called_party_id", label: "P-Called-Party-ID header" },
+];
+
+export const CALLER_LOCATIONS: Option[] = [
+  { value: "pai", label: "P-Asserted-Identity, or else From" },
+  { value: "from", label: "From header" },
+];
+
+export const ASSERTED_NUMBERS: Option[] = [
+  { value: "presented", label: "The presented caller ID" },
+  { value: "own", label: "The customer's own DID" },
+];
+
+/** The keywords of `source`. Any other value is an IP address. */
+export const SOURCES: Option[] = [
+  { value: "any", label: "Each node's own address" },
+  { value: "registered", label: "The registered address" },
 ];
 
 export const FORWARDED_CALLER_IDS = [
