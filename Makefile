@@ -19,7 +19,7 @@ help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1|\2/p' $(MAKEFILE_LIST) | awk -F'|' '{ printf "%-18s %s\n", $$1, $$2 }'
 
 demo: demo-build ## three nodes with sample data, in the foreground (DIR=./demo-data, FILE=apply.yaml)
-	@exec $(DEBUG)/tandem demo $(if $(DIR),--dir '$(DIR)') $(if $(FILE),--file '$(FILE)',--sample-data)
+	@PATH='$(DEBUG)/g729':$$PATH exec $(DEBUG)/tandem demo $(if $(DIR),--dir '$(DIR)') $(if $(FILE),--file '$(FILE)',--sample-data)
 
 demo-kill: demo-build ## kill a node during ten calls, and report what happened to each
 	@tests/run build tandem-chaos
@@ -34,20 +34,24 @@ build: ## the release binary, with the console in it
 	@console/build.sh
 	TANDEM_COMMIT='$(TANDEM_COMMIT)' $(CARGO) build --release --bin tandem
 	@crates/fax/build.sh $(RELEASE)
+	@crates/g729/build.sh $(RELEASE)/g729
 
 # Under sudo it installs what `make build` left, because root usually has no Rust toolchain.
-install: $(if $(SUDO_USER),,build) ## tandem and tandem-fax into PREFIX/bin (PREFIX=/usr/local, DESTDIR=)
+install: $(if $(SUDO_USER),,build) ## tandem and tandem-fax into PREFIX/bin (PREFIX=/usr/local, DESTDIR=); G729=1 adds tandem-g729
 	@[ -x '$(RELEASE)/tandem' ] && [ -x '$(RELEASE)/tandem-fax' ] || { echo 'run `make build` first' >&2; exit 1; }
-	install -D -m 755 -t '$(DESTDIR)$(PREFIX)/bin' '$(RELEASE)/tandem' '$(RELEASE)/tandem-fax'
+	install -D -m 755 -t '$(DESTDIR)$(PREFIX)/bin' '$(RELEASE)/tandem' '$(RELEASE)/tandem-fax' \
+		$(if $(filter 1,$(G729)),'$(RELEASE)/g729/tandem-g729')
 
-deb: docs build ## the Debian package, into target/debian
+deb: docs build ## the Debian packages tandem and tandem-g729, into target/debian
 	@tests/tools/deb.sh
-	@$(WITH_MANUAL) deploy/debian/build.sh $(RELEASE)/tandem $(CARGO_TARGET_DIR)/debian
+	@package=$$($(WITH_MANUAL) deploy/debian/build.sh $(RELEASE)/tandem $(CARGO_TARGET_DIR)/debian) && \
+		echo "$$package" && deploy/debian/build-g729.sh "$$package" $(CARGO_TARGET_DIR)/debian
 
-image: docs build ## the package and its OCI image, into target/debian
+image: docs build ## the packages and their OCI image, into target/debian
 	@tests/tools/release.sh
 	@package=$$($(WITH_MANUAL) deploy/debian/build.sh $(RELEASE)/tandem $(CARGO_TARGET_DIR)/debian) && \
-		deploy/container/build.sh "$$package" $(CARGO_TARGET_DIR)/debian
+		encoder=$$(deploy/debian/build-g729.sh "$$package" $(CARGO_TARGET_DIR)/debian) && \
+		deploy/container/build.sh "$$package" $(CARGO_TARGET_DIR)/debian "$$encoder"
 
 # What can fail quickly comes before the long build.
 release: ## package, apt repository, OCI image, SBOM and checksums, into target/dist (TANDEM_SIGNING_KEY=fingerprint)

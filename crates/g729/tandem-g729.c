@@ -1,6 +1,6 @@
 /*
- * Encodes G.729 for a Tandem node, with bcg729. That library is under the GPL, so this program is too (GPL-3.0-or-later),
- * and it is packaged apart from the node.
+ * Encodes G.729 for a Tandem node, with bcg729. That library is under the GPL, so this program is too
+ * (GPL-3.0-or-later), and it is packaged apart from the node.
  *
  * Each request on standard input is one frame of 20 ms: the number of its stream (2 bytes), whether it begins that
  * stream (2 bytes), and 160 samples, all in the machine's byte order. Each gets 20 bytes on standard output, in order.

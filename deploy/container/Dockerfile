@@ -1,8 +1,8 @@
 # The image of one node. build.sh makes both archives, and builds this file with buildah.
 FROM scratch
-# A minimal Debian with the libraries of the package, Poppler for faxes, and CA certificates.
+# A minimal Debian with the libraries of the packages, Poppler for faxes, and CA certificates.
 ADD debian.tar /
-# The files of the Debian package.
+# The files of the Debian packages.
 ADD tandem.tar /
 
 ARG VERSION

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Builds the OCI image of a Debian package, and prints the path of its archive: build.sh PACKAGE FOLDER
+# Builds the OCI image of a Debian package, and prints the path of its archive: build.sh PACKAGE FOLDER [ADDON]
+# ADDON is a further package for the image, such as tandem-g729.
 # The base is this machine's Debian release, from DEBIAN_MIRROR. No registry is used.
 # IMAGE_BASE names a file that keeps the base between runs. Leave it unset for a release, which needs current packages.
 set -eu -o pipefail
 umask 022
-[ $# = 2 ] || { echo "usage: build.sh PACKAGE FOLDER" >&2; exit 2; }
-package=$1
+[[ $# = 2 || $# = 3 ]] || { echo "usage: build.sh PACKAGE FOLDER [ADDON]" >&2; exit 2; }
+package=$1 packages=("$1" "${@:3}")
 mkdir -p "$2"
 folder=$(realpath "$2")
 work=$(mktemp -d)
@@ -16,9 +17,11 @@ context=$work/context
 mkdir "$context"
 field() { dpkg-deb --field "$package" "$1"; }
 
-# The package's libraries, and Poppler for faxes. The image leaves out systemd and the tools of the cloud scripts.
+# The packages' libraries, and Poppler for faxes. The image leaves out systemd and the tools of the cloud scripts.
 base_packages() {
-    field Depends | tr , '\n' | grep '^ *lib' | awk '{ printf "%s,", $1 }'
+    local each
+    for each in "${packages[@]}"; do dpkg-deb --field "$each" Depends; done |
+        tr , '\n' | awk '$1 ~ /^lib/ && !seen[$1]++ { printf "%s,", $1 }'
     echo poppler-utils,ca-certificates
 }
 
@@ -46,7 +49,7 @@ base=${IMAGE_BASE:-$context/debian.tar}
 [ -e "$base" ] || bootstrap "$base"
 [ -z "${IMAGE_BASE:-}" ] || cp "$base" "$context/debian.tar"
 
-dpkg-deb --extract "$package" "$work/package"
+for each in "${packages[@]}"; do dpkg-deb --extract "$each" "$work/package"; done
 tar --create --file "$context/tandem.tar" --directory "$work/package" --owner=0 --group=0 --sort=name usr/bin usr/share
 read -r _ version commit < <("$work/package/usr/bin/tandem" --version | tr -d '()')
 [[ $commit != unknown* ]] || commit=

@@ -102,6 +102,7 @@ runs_a_node() {
             --ulimit "nofile=$TANDEM_LIMIT_NOFILE" --ulimit nproc=16384 --ulimit "nice=$TANDEM_LIMIT_NICE" \
             --stop-timeout 20 --restart on-failure "$TANDEM_IMAGE" &&
         within 60 has_quorum && podman exec tandem-n1 test -s /etc/ssl/certs/ca-certificates.crt &&
+        podman exec tandem-n1 tandem-g729 &&
         podman rm --force tandem-n1
 }
 

@@ -63,6 +63,14 @@ upgrades() {
     dpkg -i $package && systemctl is-active tandem && within 60 runs_anew "$before" && has_phones
 }
 
+doctor_says() { { tandem doctor || true; } | grep -F "$1"; }
+# The encoder turns one request, here of silence, into 20 bytes.
+adds_g729() {
+    within 30 doctor_says 'only relayed' && dpkg -i /root/tandem-g729.deb && systemctl restart tandem &&
+        within 60 doctor_says 'transcoded by tandem-g729' &&
+        [ "$(head -c 324 /dev/zero | tandem-g729 | wc -c)" = 20 ] && dpkg -P tandem-g729
+}
+
 # The build under test may be one for faults, and says so.
 is_quiet() {
     ! journalctl --no-pager -o cat -u tandem | grep -v 'this is a test build' | grep -E 'WARN|Unknown|Failed to|not permitted|denied'
@@ -141,6 +149,7 @@ step "the command that it prints leads to a node with a quorum" sets_up
 step "the command after it makes a first tenant" first_tenant
 step "killed by SIGKILL, the node comes back" comes_back
 step "an upgrade restarts the node, which keeps its state" upgrades
+step "with tandem-g729, the restarted node transcodes G.729" adds_g729
 step "the node and systemd have nothing to complain of" is_quiet
 step "the node puts a service address on its interface" holds_an_address
 step "it stops in order, and the address is gone" stops

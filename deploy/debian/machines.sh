@@ -9,9 +9,9 @@ cache=$(realpath -m "${CARGO_TARGET_DIR:-$(dirname "${BASH_SOURCE[0]}")/../../ta
 declare -A nspawn_pid=() init_pid=()
 
 # Makes the root file system once; delete the folder to get Debian's updates. The machines have no mirror, so it has
-# what this package depends on, and what Ansible needs.
+# what this package and tandem-g729 depend on, and what Ansible needs.
 bootstrap() {
-    local preinstalled=systemd-sysv,dbus,iproute2,python3,python3-apt,openssh-server
+    local preinstalled=systemd-sysv,dbus,iproute2,python3,python3-apt,openssh-server,libbcg729-0
     preinstalled+=,$(dpkg-deb --field "$1" Depends | sed 's/ *([^)]*)//g; s/ *|[^,]*//g; s/ //g')
     [ "$(cat "$cache/packages" 2>/dev/null)" != "$preinstalled" ] || return 0
     rm -rf --one-file-system "$cache"

@@ -23,12 +23,13 @@ dist=$work/dist
 
 echo "release: $("$1" --version), signed by $key"
 package=$("$here/../debian/build.sh" "$1" "$dist")
+encoder=$("$here/../debian/build-g729.sh" "$package" "$dist")
 echo "release: the SBOM"
 "$python" -B "$here/sbom.py" "$package" >"${package%.deb}.cdx.json"
 echo "release: the OCI image"
-"$here/../container/build.sh" "$package" "$dist" >/dev/null
+"$here/../container/build.sh" "$package" "$dist" "$encoder" >/dev/null
 echo "release: the apt repository and the checksums"
-"$here/repository.sh" "$dist/apt" "$package"
+"$here/repository.sh" "$dist/apt" "$package" "$encoder"
 cp "$dist/apt/tandem.gpg" "$dist/"
 (cd "$dist" && sha256sum tandem* >SHA256SUMS)
 gpg --local-user "$key" --digest-algo SHA512 --armor --detach-sign "$dist/SHA256SUMS"

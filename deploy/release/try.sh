@@ -46,17 +46,18 @@ builds_with_a_warning() {
 
 checksums_hold() (
     cd "$dist" && gpgv --keyring ./tandem.gpg SHA256SUMS.asc SHA256SUMS && sha256sum --check --strict SHA256SUMS &&
-        [ "$(grep -cE '\.(deb|oci\.tar|cdx\.json|gpg)$' SHA256SUMS)" = 4 ]
+        [ "$(grep -cE '\.(deb|oci\.tar|cdx\.json|gpg)$' SHA256SUMS)" = 5 ]
 )
 
-# Downloads the package from the repository, with an apt that has only that source: download KEYRING
+# Downloads the packages from the repository, with an apt that has only that source: download KEYRING
 download() (
     root=$(mktemp -d -p "$work") && cd "$root" &&
         mkdir -p etc/apt/{apt.conf.d,preferences.d,sources.list.d} var/lib/{apt/lists,dpkg} var/cache/apt/archives &&
         printf 'Dir "%s";\nAPT::Sandbox::User "root";\n' "$root" >apt.conf &&
         echo "deb [signed-by=$1] copy:$dist/apt stable main" >etc/apt/sources.list &&
         export APT_CONFIG=$root/apt.conf LC_ALL=C &&
-        apt-get update --error-on=any && apt-get download tandem && cmp tandem_*.deb "$dist"/tandem_*.deb
+        apt-get update --error-on=any && apt-get download tandem tandem-g729 &&
+        cmp tandem_*.deb "$dist"/tandem_*.deb && cmp tandem-g729_*.deb "$dist"/tandem-g729_*.deb
 )
 
 refuses_another_key() {
@@ -90,6 +91,15 @@ has_licence_texts() {
     grep -q 'Xiph.Org' "$texts/third-party.txt" && grep -q 'SIL OPEN FONT LICENSE' "$texts/third-party.txt"
 }
 
+keeps_the_gpl_apart() {
+    [ "$(dpkg-deb --field "$dist"/tandem_*.deb Suggests)" = tandem-g729 ] &&
+        [[ $(dpkg-deb --field "$dist"/tandem_*.deb Depends Recommends) != *729* ]] &&
+        [[ $(dpkg-deb --contents "$dist"/tandem_*.deb) != *bin/tandem-g729* ]] &&
+        dpkg-deb --extract "$dist"/tandem-g729_*.deb "$work/encoder" &&
+        grep -x 'License: GPL-3+' "$work/encoder/usr/share/doc/tandem-g729/copyright" &&
+        "$work/encoder/usr/share/doc/tandem-g729/source/build.sh" "$work/rebuilt"
+}
+
 keeps_a_published_version() {
     cp "$dist"/tandem_*.deb "$work/changed.deb" && echo >>"$work/changed.deb" &&
         "$here/repository.sh" "$dist/apt" "$dist"/tandem_*.deb &&
@@ -100,10 +110,11 @@ step "without a usable key, nothing is built" needs_a_key
 step "without an advisory database, nothing is built" needs_the_advisories
 step "the release is built, and warns of the skipped check" builds_with_a_warning
 step "the checksums are signed and match" checksums_hold
-step "apt accepts the repository and downloads the package" download "$dist/tandem.gpg"
+step "apt accepts the repository and downloads the packages" download "$dist/tandem.gpg"
 step "apt refuses it under another key" refuses_another_key
 step "a published version cannot change" keeps_a_published_version
 step "the SBOM lists crates, npm packages, fonts and data, and no build tools" sbom_lists_each_kind
 step "the package has the licence text of each component in the SBOM" has_licence_texts
+step "only tandem-g729 links bcg729, and it has its licence and its source" keeps_the_gpl_apart
 step "the package's maintainer is the key's owner, unless another is given" names_its_maintainer
 "$here/../container/try.sh" "$dist"/*.oci.tar "$phones"
