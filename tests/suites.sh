@@ -98,6 +98,15 @@ suite_interop() {
     ! is_ours || check "OpenAPI" tests/openapi/run "$debug/tandem"
     ! is_ours || try_asterisk
     ! is_ours || try_carrier
+    ! is_ours || try_g729
+}
+
+try_g729() {
+    if [ "$(id -u)" = 0 ]; then
+        check "the installation for G.729" install_tools g729 && check "G.729" tests/g729/run "$debug/tandem"
+    else
+        echo "skipped: G.729, because its namespaces need root"
+    fi
 }
 
 try_asterisk() {
@@ -146,7 +155,8 @@ try_advisories() {
 }
 
 try_package() {
-    local package
+    local package encoder
     package=$(DPKG_DEB_COMPRESSOR_TYPE=none deploy/debian/build.sh "$1" "$work") &&
-        deploy/debian/try.sh "$package" && deploy/debian/cluster.sh "$package" "$debug/tandem-phones"
+        encoder=$(deploy/debian/build-g729.sh "$package" "$work") &&
+        deploy/debian/try.sh "$package" "$encoder" && deploy/debian/cluster.sh "$package" "$debug/tandem-phones"
 }
