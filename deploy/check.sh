@@ -27,7 +27,7 @@ done
 say "the alerts are sound, fire when they should, and watch figures that nodes have"
 promtool check rules deploy/prometheus/alerts.yaml
 promtool test rules deploy/prometheus/alerts_test.yaml
-for name in $(grep -o 'tandem_[a-z_]*' deploy/prometheus/alerts.yaml | sed 's/_bucket$//' | sort -u); do
+for name in $(grep -o 'tandem_[a-z0-9_]*' deploy/prometheus/alerts.yaml | sed 's/_bucket$//' | sort -u); do
     grep -rqs "\"$name\"" --include='*.rs' api actors cluster transport media sip switching src ||
         { say "no node has the figure $name"; exit 1; }
 done

@@ -83,7 +83,24 @@ tests:
       - {series: 'tandem_commit_seconds_bucket{job="tandem",instance="n1",le="+Inf"}', values: '0+100x30'}
       - {series: 'tandem_actor_given_up_total{job="tandem",instance="n1"}', values: '0x10 1x20'}
       - {series: 'tandem_takeover_untold_total{job="tandem",instance="n1"}', values: '0x10 2x20'}
+      - {series: 'tandem_takeover_refused_total{job="tandem",instance="n1",trunk="a"}', values: '_x10 3x60'}
+      - {series: 'tandem_g729_frames_dropped_total{job="tandem",instance="n1"}', values: '1+100x30'}
     alert_rule_test:
+      - eval_time: 11m
+        alertname: TandemTakeoverRefused
+        exp_alerts:
+          - exp_labels: {severity: ticket, trunk: a}
+            exp_annotations:
+              summary: the carrier of trunk a has refused takeovers, so calls have ended
+              runbook: deploy/runbooks/trunk-failing.md
+      - {eval_time: 25m, alertname: TandemTakeoverRefused, exp_alerts: []}
+      - eval_time: 9m
+        alertname: TandemG729FramesDropped
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: tandem, instance: n1}
+            exp_annotations:
+              summary: n1 drops G.729 audio, because tandem-g729 is behind or fails
+              runbook: deploy/runbooks/audio-at-risk.md
       - eval_time: 9m
         alertname: TandemTakeoverUntold
         exp_alerts:
