@@ -4,7 +4,7 @@ import { Text } from "@mantine/core";
 import type { Schemas } from "../api";
 import { t } from "../i18n";
 import { NO_VALUE, StatusBadge, TextLink, formatDate, formatNumber, formatPhone, formatTime, tenantPath } from "../kit";
-import { tenantName, useCalleeNames } from "../kit/names";
+import { PROVIDER, tenantName, useCalleeNames } from "../kit/names";
 import { causeOf } from "./causes";
 
 export type Cdr = Schemas["CdrView"];
@@ -71,7 +71,11 @@ export const Outcome = ({ cdr }: { cdr: Cdr }) => (
 );
 
 export const CustomerLink = ({ tenant }: { tenant?: string | null }) =>
-  tenant ? <TextLink href={tenantPath(tenant)}>{tenantName(tenant)}</TextLink> : NO_VALUE;
+  tenant && tenant !== PROVIDER ? (
+    <TextLink href={tenantPath(tenant)}>{tenantName(tenant)}</TextLink>
+  ) : (
+    tenantName(tenant)
+  );
 
 export const formatDelay = (ms?: number | null) =>
   ms === null || ms === undefined ? NO_VALUE : `${formatNumber(ms)} ms`;

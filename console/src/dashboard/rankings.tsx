@@ -14,7 +14,7 @@ import {
   formatPercent,
   tenantPath,
 } from "../kit";
-import { tenantName } from "../kit/names";
+import { PROVIDER, tenantName } from "../kit/names";
 import { Amounts } from "./Amounts";
 import type { Period } from "./period";
 import { formatPdd, totalsByKey, useTraffic } from "./traffic";
@@ -63,7 +63,7 @@ export function TopCustomers({ period }: { period: Period }) {
         {(rows) => (
           <SimpleTable
             label={t("Top customers")}
-            rows={totalsByKey(rows).slice(0, ROWS_MAX)}
+            rows={totalsByKey(rows.filter(({ key }) => key !== PROVIDER)).slice(0, ROWS_MAX)}
             rowKey={({ key }) => key}
             rowHref={({ key }) => tenantPath(key)}
             columns={[

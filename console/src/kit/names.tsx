@@ -1,6 +1,7 @@
 // The display names of resources that the API refers to by their keys.
 
 import { type ListPage, apiUrl, request, useMay, useSession, useTenant, useUrl } from "../api";
+import { t } from "../i18n";
 import { NO_VALUE } from "./format";
 
 const LISTS = {
@@ -14,6 +15,9 @@ const LISTS = {
   ring_group: "/v1/tenants/{tenant}/ring-groups",
   room: "/v1/tenants/{tenant}/rooms",
 } as const;
+
+/** The `tenant` of the provider's own calls, which are those of trunk tests. */
+export const PROVIDER = "#0";
 
 export type NamedKind = keyof typeof LISTS;
 
@@ -33,7 +37,7 @@ const listUrl = (kind: NamedKind, tenant: string) => apiUrl(LISTS[kind], { path:
 function useList(kind: NamedKind, owner?: string): ListPage<Named> | undefined {
   const pageTenant = useTenant();
   const tenant = owner ?? pageTenant;
-  const enabled = useMay()(`GET ${LISTS[kind]}`) && (kind === "tenant" || tenant !== "");
+  const enabled = useMay()(`GET ${LISTS[kind]}`) && (kind === "tenant" || !["", PROVIDER].includes(tenant));
   return useUrl<ListPage<Named>>(listUrl(kind, tenant), { enabled, live: false }).data;
 }
 
@@ -42,7 +46,7 @@ const find = (list: ListPage<Named> | undefined, key: string) => list?.items.fin
 function useNamed(kind: NamedKind, key: string, tenant?: string): Named | undefined {
   const list = useList(kind, tenant);
   const listed = find(list, key);
-  const isBeyondList = kind === "tenant" && key !== "" && !listed && Boolean(list?.next_cursor);
+  const isBeyondList = kind === "tenant" && !["", PROVIDER].includes(key) && !listed && Boolean(list?.next_cursor);
   const single = useUrl<Named>(`${LISTS.tenant}/${encodeURIComponent(key)}`, { enabled: isBeyondList, live: false });
   return listed ?? (isBeyondList ? single.data : undefined);
 }
@@ -52,6 +56,7 @@ export const useIsStaged = (tenant: string): boolean => useNamed("tenant", tenan
 /** A resource's display name. It is the key until the name has loaded, and for a role that may not read it. */
 export function useName(kind: NamedKind, key = "", tenant?: string): string {
   const [named, session] = [useNamed(kind, key, tenant), useSession()];
+  if (kind === "tenant" && key === PROVIDER) return t("Provider");
   const own = kind === "tenant" && key === session.tenant ? session.tenant_display_name : undefined;
   return labelOf(named ?? { name: key, display_name: own });
 }

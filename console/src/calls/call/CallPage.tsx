@@ -6,7 +6,7 @@ import { ApiError, useAll, useGet, useMay, useSession } from "../../api";
 import { t } from "../../i18n";
 import { DescriptionList, EmptyState, Loaded, Page, Section, TextLink, useParam } from "../../kit";
 import { formatBytes, formatDateTime, formatDuration, humanize, tenantPath } from "../../kit";
-import { useCalleeNames } from "../../kit/names";
+import { PROVIDER, useCalleeNames } from "../../kit/names";
 import PhoneQuality from "../../quality-reports/PhoneQuality";
 import { type Cdr, CustomerLink, Outcome, formatDelay, partyText } from "../display";
 import { CallerIdentity } from "../../stir/CallerIdentity";
@@ -126,7 +126,7 @@ export default function CallPage() {
       {parties && may("GET /v1/sip/trace") && <SipTrace call={id} carriers={carriers} isLive={Boolean(active)} />}
       {withAudio && <Quality cdr={withAudio} />}
       {withAudio && <PhoneQuality cdr={withAudio} />}
-      {parties && (
+      {parties && parties.tenant !== PROVIDER && (
         <CallRecordings
           tenant={parties.tenant}
           call={id}

@@ -5,6 +5,7 @@ import { PhoneCall, PhoneMissed, PhoneOff } from "lucide-react";
 import { type Operation, useMay } from "../../api";
 import { t } from "../../i18n";
 import { LinkButton, Section, tenantPath } from "../../kit";
+import { PROVIDER } from "../../kit/names";
 import type { Remedy } from "../causes";
 import { type Cdr, toneOf } from "../display";
 import { diagnose } from "./diagnosis";
@@ -33,6 +34,7 @@ function RemedyLink({ remedy, cdr }: { remedy: Remedy; cdr: Cdr }) {
   const [label, href, needs] = linkTo(remedy, cdr);
   // The route tester starts at an extension.
   if (!may(needs) || (remedy === "route" && cdr.direction === "inbound")) return null;
+  if (cdr.tenant === PROVIDER && remedy !== "trunks" && remedy !== "cluster") return null;
   return (
     <LinkButton href={href} variant="default">
       {label}
