@@ -18,7 +18,7 @@ function DidField({ name }: { name: string }): ReactNode {
   return (
     <Autocomplete
       label="DID"
-      description="A customer's number that this carrier delivers. Its other calls are not affected."
+      description="A customer's number that this carrier delivers. It stays in service."
       placeholder="Search by number"
       type="tel"
       required

@@ -2,7 +2,7 @@
 
 import { Accordion, Alert, Button, Group, Progress, Stack, Text } from "@mantine/core";
 import { useDisclosure } from "@mantine/hooks";
-import { CirclePause, Play } from "lucide-react";
+import { CirclePause, Play, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { useAllows, useGet } from "../../../api";
 import { Loaded, Section, StatusBadge, formatDateTime, formatMoney, formatPhone, plural } from "../../../kit";
@@ -44,7 +44,7 @@ function Summary({ test, currency }: { test: TrunkTest; currency?: string }): Re
     ...(currency || Number(cost) > 0 ? [`cost ${formatMoney(cost, currency)}`] : []),
   ];
   return (
-    <Group component="span" justify="space-between" gap="4px var(--mantine-spacing-md)">
+    <Group component="span" justify="space-between" pr="xs" gap="4px var(--mantine-spacing-md)">
       <Group component="span" gap="xs" wrap="nowrap" align="flex-start">
         <StatusBadge tone={STATES[state].tone}>{STATES[state].label}</StatusBadge>
         <Text span size="sm" fw={500}>
@@ -90,6 +90,12 @@ const PAUSED = (
   </Alert>
 );
 
+const NO_SOURCES = (
+  <Alert color="yellow" role="status" icon={<TriangleAlert size={18} />} title="The test's calls cannot come back">
+    The trunk refuses inbound calls. Choose “Edit”, and enter the carrier's source addresses.
+  </Alert>
+);
+
 interface TestsProps {
   trunk: Trunk;
   /** The trunk has just been added, so the form is on the page until the first test starts. */
@@ -119,6 +125,7 @@ export function TrunkTests({ trunk, isNew, onSkip }: TestsProps): ReactNode {
       actions={run}
     >
       {newest?.paused && PAUSED}
+      {(isLastStep || newest?.state === "failed") && !trunk.from?.length && NO_SOURCES}
       <Loaded query={query}>
         {(tests) => {
           if (isLastStep) return <StartForm {...start} onClose={onSkip} />;
