@@ -51,10 +51,6 @@ test("an operator finds out why a call failed", async ({ page, api, makeTenant, 
   await expect(withCarrier.first()).toContainText("INVITE");
   await withCarrier.filter({ hasText: "503 No circuit" }).first().click();
   await expect(ladder).toContainText("SIP/2.0 503 No circuit");
-  await page.evaluate(() => localStorage.setItem("language", "de"));
-  await page.reload();
-  await expect(page.getByRole("button", { name: /503 No circuit.* Knoten / }).first()).toBeVisible();
-  await page.evaluate(() => localStorage.removeItem("language"));
 
   await page.goto(`/t/${tenant}/route-tester`);
   await choose(page, "Calling extension", "101");

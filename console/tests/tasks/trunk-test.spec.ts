@@ -2,6 +2,7 @@ import { randomInt } from "node:crypto";
 import type { Locator, Page } from "@playwright/test";
 import { SETTING_LABELS } from "../../src/carriers/trunks/settingLabels.ts";
 import { type Schemas, TANDEM_URL, choose, expect, phoneText, test as base, unique } from "../fixtures.ts";
+import { LOOP_HOST, startLoopCarrier } from "../support/loopCarrier.ts";
 import { inspect } from "../support/shot.ts";
 import { startCarrier } from "../support/sipPeers.ts";
 
@@ -41,6 +42,7 @@ test("adding a trunk ends with its test, whose failure leads to a setting", asyn
   await textbox(page, "SIP proxy").fill(setup.proxy);
   await button(page, "Add trunk").click();
   const step = page.getByRole("region", { name: "Last step: test the trunk" });
+  await expect(step).toContainText("The trunk refuses inbound calls");
   await select(page, "DID").fill("+44 113 000 0000");
   await button(step, "Start test").click();
   await expect(step).toContainText("is not a DID of this cluster");
@@ -113,10 +115,8 @@ test("an operator sets and removes what a strict carrier needs", async ({ page, 
   expect(await api.get(url)).toMatchObject(settings);
 
   await page.getByRole("link", { name: "Edit", exact: true }).click();
-  // Choosing the chosen option again empties a select.
   for (const label of ["Send SIP from", ...Object.keys(choices)]) {
-    await select(page, label).click();
-    await page.getByRole("option", { selected: true }).click();
+    await select(page, label).locator("..").getByLabel("Clear").click();
   }
   await textbox(page, "Domain in From").clear();
   await textbox(page, "Calls per second").clear();
@@ -151,7 +151,33 @@ test("a failed scheduled test raises an alert, and pauses at its limit", async (
   await expect(page.getByRole("link", { name: /^Edit/ })).toHaveCount(0);
 });
 
-// The demo has no carrier that routes a call back, so the test supplies the results.
+test("a carrier that routes the calls back passes each check", async ({ page, api, logIn, setup }) => {
+  const { name, url, did } = setup;
+  const { proxy, stop } = await startLoopCarrier();
+  try {
+    await api.put(url, { proxy, from: [LOOP_HOST] });
+    await logIn("operator", { path: `/trunks/${name}` });
+    await button(page, "Run test").click();
+    await select(page, "DID").fill(did);
+    await page.getByRole("switch", { name: "Quick test" }).check();
+    await button(page, "Start test").click();
+    await expect(check(page, "Call from each node")).toContainText("Passed");
+    await expect(button(page, /^Running/)).toContainText(/\d+ of 13 checks are done/);
+    await expect(button(page, /^(Passed|Failed)/)).toContainText("11 checks passed, 2 skipped", { timeout: 120_000 });
+    await expect(check(page, "Move to another node")).toContainText(/Passed.*audio gap/);
+    await inspect(page, "passed");
+
+    await page.reload();
+    await page.getByRole("row", { name: "Provider" }).getByRole("link").first().click();
+    await expect(page.getByRole("region", { name: "Details" })).toContainText("Provider");
+    await expect(page.getByRole("link", { name: "Provider", exact: true })).toHaveCount(0);
+    await inspect(page, "test-call");
+  } finally {
+    stop();
+  }
+});
+
+// The test supplies the results, so that it need not kill a node at a certain check.
 test("a run shows its progress, and then how it has ended", async ({ page, api, logIn, setup }) => {
   const { name, url, proxy, did } = setup;
   const detail = "The calls of n1, n2, n3 come back to the DID.";
