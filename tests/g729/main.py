@@ -4,7 +4,6 @@ import asyncio
 import json
 import os
 import random
-import re
 import shutil
 import subprocess
 import sys
@@ -23,6 +22,7 @@ PROMPTS = Path(__file__).parents[2] / "crates/prompts/en"
 # Four seconds of two different texts: that of the G.729 party, and that of the other one.
 NEAR, FAR = (decode((PROMPTS / f"{name}.wav").read_bytes(), "wav")[:32000] for name in ("greeting-menu", "colleague"))
 SECOND = array("h", [0] * 8000)
+COST_S = 15
 ACME = "v1/tenants/acme"
 TENANT = {
     "name": "acme",
@@ -97,9 +97,6 @@ class Scene:
         with urllib.request.urlopen(request, timeout=10) as response:
             return response.read()
 
-    def metric(self, name):
-        return sum(map(float, re.findall(rf"^{name} (\S+)", self.request("metrics").decode(), re.MULTILINE)))
-
     async def stored(self, kind):
         rows = await until(lambda: json.loads(self.request(f"{ACME}/{kind}"))["items"], f"no {kind}")
         return self.request(f"{ACME}/{kind}/{rows[0]['id']}/sound")
@@ -140,12 +137,13 @@ class Scene:
         self.g729.ptime = ptime
         _, far = await self.talk(self.g729, self.g711, frames)
         heard, by_bcg729 = decode(b"".join(far.payloads()), "alaw"), decode_annex_b(frames)
-        expect(abs(len(heard) - len(spoken)) < 3200, f"{len(heard)} samples arrive for {len(spoken)}")
+        expect(len(heard) > len(spoken) - 3200, f"{len(heard)} samples arrive for {len(spoken)}")
         by_ffmpeg = decode(b"".join(frame for frame in frames if len(frame) == 10), "g729")
         expect_speech(heard, by_ffmpeg[:8000], "the speech before the pause")
         expect_speech(heard, by_bcg729[48000:64000], "the speech after the pause")
         own, theirs = level(heard[32000:44000]), level(by_bcg729[32000:44000])
         expect(abs(own - theirs) < 6, f"the comfort noise has {own:.1f} dBov, and that of bcg729 {theirs:.1f}")
+        expect(far.drift_ms() < 100, f"the pauses have put Tandem's RTP clock {far.drift_ms():.0f} ms ahead")
 
     async def linphone_leaves_a_message(self, phone):
         async def during():
@@ -190,7 +188,8 @@ class Scene:
     async def expect_conversation(self, near, far):
         near.listen()
         far.listen()
-        await together([near.play(g729_frames(SECOND * 2 + NEAR)), far.play(alaw_frames(SECOND * 2 + FAR))])
+        lead, tail = SECOND * 2, SECOND[:4000]
+        await together([near.play(g729_frames(lead + NEAR + tail)), far.play(alaw_frames(lead + FAR + tail))])
         expect_speech(decode(b"".join(near.payloads()), "g729"), FAR, "what the G.729 party gets")
         expect_speech(decode(b"".join(far.payloads()), "alaw"), NEAR, "what the G.711 party gets")
 
@@ -254,26 +253,35 @@ class Scene:
         await self.check("Linphone uses an IVR, and leaves a message", self.linphone_leaves_a_message(phone))
         await self.check("a call outlasts its node", self.takeover())
 
-    async def cost(self, calls=100, seconds=20):
-        """All calls are on n1, and both parties talk all the time."""
+    async def cost(self, calls=100):
+        """All calls are on n1. Audio to the G.729 party is encoded, and audio from it is decoded."""
         await self.start("cost")
-        node = [self.n1_pid()]
-        idle_kb, streams = usage(node)[1], []
-        for _ in range(calls):
-            streams += [await self.g729.call("711"), self.g711.answered[-1]]
-        frames, began = {G729: g729_frames(NEAR), PCMA: alaw_frames(FAR)}, time.monotonic()
-        for tick in range((2 + seconds) * 50):
-            if tick == 100:
-                before = usage(node), usage(encoders())
-            for index, stream in enumerate(streams):
-                at = (tick + index) * 2 % 400
-                stream.send(tick, tick * 2, b"".join(frames[stream.codec][at : at + 2]))
-            await asyncio.sleep(began + (tick + 1) / 50 - time.monotonic())
-        late_s, after = time.monotonic() - began - 2 - seconds, (usage(node), usage(encoders()))
-        for name, (earlier_s, _), (cpu_s, kb) in zip(["the node", f"{len(encoders())} encoders"], before, after):
-            print(f"{name}: {(cpu_s - earlier_s) / seconds:.3f} cores, {kb / 1024:.1f} MB")
-        print(f"the idle node: {idle_kb / 1024:.1f} MB; the generator ends {late_s:.2f} s late")
-        print(*(f"{name}: {self.metric(f'tandem_g729_{name}'):.0f}" for name in ("streams", "frames_dropped_total")))
+        pairs = [(await self.g729.call("711"), self.g711.answered[-1]) for _ in range(int(calls))]
+        back = [(far, near) for near, far in pairs]
+        for name, ways in ("encoding", back), ("decoding", pairs), ("both", pairs + back):
+            await send_speech(ways, 2)
+            before, began = [cpu_s([self.n1_pid()]), cpu_s(encoders())], time.monotonic()
+            share = await send_speech(ways, COST_S)
+            late_s = time.monotonic() - began - COST_S
+            node, encoder = ((cpu_s(pids) - was) / COST_S for pids, was in zip([[self.n1_pid()], encoders()], before))
+            print(f"{name}: {node:.2f} cores in the node, {encoder:.2f} in tandem-g729; {share:.1%} of the audio")
+            with self.report.guard(name):
+                expect(share > 0.99 and late_s < 0.5, "the machine is overloaded, so the figures are too low")
+
+
+async def send_speech(ways, seconds):
+    """Sends speech from the first stream of each pair, and returns the share of the packets that the second gets."""
+    frames, arrived = {G729: g729_frames(NEAR), PCMA: alaw_frames(FAR)}, 0
+    for _, receiver in ways:
+        receiver.discard()
+    began = time.monotonic()
+    for tick in range(seconds * 50):
+        for index, (sender, _) in enumerate(ways):
+            at = (tick + index) * 2 % 400
+            sender.send(sender.sent * 2, b"".join(frames[sender.codec][at : at + 2]))
+        arrived += sum(receiver.discard() for _, receiver in ways[tick % 25 :: 25])
+        await asyncio.sleep(began + (tick + 1) / 50 - time.monotonic())
+    return (arrived + sum(receiver.discard() for _, receiver in ways)) / (len(ways) * seconds * 50)
 
 
 def encoders():
@@ -281,17 +289,15 @@ def encoders():
     return [int(file.parent.name) for file in Path("/proc").glob("[0-9]*/comm") if file.read_text() == "tandem-g729\n"]
 
 
-def usage(pids):
-    """The processes' CPU time in seconds, and their RSS in KB."""
+def cpu_s(pids):
     stats = [Path(f"/proc/{pid}/stat").read_text().split() for pid in pids]
-    cpu_s = sum(int(stat[13]) + int(stat[14]) for stat in stats) / os.sysconf("SC_CLK_TCK")
-    return cpu_s, sum(int(stat[23]) for stat in stats) * os.sysconf("SC_PAGE_SIZE") // 1024
+    return sum(int(stat[13]) + int(stat[14]) for stat in stats) / os.sysconf("SC_CLK_TCK")
 
 
 async def main(program, *options):
     scene = Scene(Path(program).resolve(), Path(tempfile.mkdtemp(prefix="tandem-g729-")))
     if "--cost" in options:
-        await scene.cost()
+        await scene.cost(*options[1:])
     else:
         await scene.check_without_encoder()
         await scene.check_with_encoder()

@@ -8,7 +8,7 @@ import subprocess
 import time
 import uuid
 import wave
-from itertools import pairwise
+from itertools import accumulate, count, pairwise
 
 from checks import expect, until
 
@@ -49,7 +49,7 @@ def header(message, name):
 class Stream:
     def __init__(self, host, codec, ptime):
         self.socket, self.codec, self.ptime = udp(host), codec, ptime
-        self.peer, self.received = None, []
+        self.peer, self.received, self.arrivals, self.sent = None, [], [], 0
 
     def sdp(self, message=""):
         host, port = self.socket.getsockname()
@@ -64,20 +64,33 @@ class Stream:
         self.peer = re.search(r"c=IN IP4 (\S+)", message)[1], int(re.search(r"m=audio (\d+)", message)[1])
 
     def listen(self):
-        asyncio.get_running_loop().add_reader(self.socket, lambda: self.received.append(self.socket.recv(2000)))
+        asyncio.get_running_loop().add_reader(self.socket, self.receive)
 
-    def send(self, sequence, frame, payload):
-        self.socket.sendto(struct.pack("!BBHII", 0x80, self.codec, sequence, frame * 80, 7) + payload, self.peer)
+    def receive(self):
+        self.received.append(self.socket.recv(2000))
+        self.arrivals.append(time.monotonic())
+
+    def discard(self):
+        """Returns the number of packets that were waiting."""
+        for number in count():
+            try:
+                self.socket.recv(2000)
+            except BlockingIOError:
+                return number
+
+    def send(self, frame, payload):
+        self.socket.sendto(struct.pack("!BBHII", 0x80, self.codec, self.sent, frame * 80, 7) + payload, self.peer)
+        self.sent += 1
 
     async def play(self, frames):
         """Sends frames of 10 ms. A SID ends its packet (RFC 3551 section 4.5.6)."""
-        began, sequence, pending = time.monotonic(), 0, []
+        began, pending = time.monotonic(), []
         for index, frame in enumerate(frames, 1):
             pending += [frame] if frame else []
             if pending and (len(frame) < 10 or len(pending) * 10 == self.ptime):
                 await asyncio.sleep(began + index / 100 - time.monotonic())
-                self.send(sequence, index - len(pending), b"".join(pending))
-                sequence, pending = sequence + 1, []
+                self.send(index - len(pending), b"".join(pending))
+                pending = []
         await asyncio.sleep(began + len(frames) / 100 + 0.2 - time.monotonic())
 
     def payloads(self):
@@ -86,6 +99,12 @@ class Stream:
     def timestamp_steps(self):
         stamps = [struct.unpack_from("!I", packet, 4)[0] for packet in self.received]
         return [(later - earlier) % 2**32 for earlier, later in pairwise(stamps)]
+
+    def drift_ms(self):
+        """The timestamps' gain on real time, between the least delayed packets of the first and the last second."""
+        ticks = accumulate(self.timestamp_steps(), initial=0)
+        leads = [tick / 8 - arrival * 1000 for tick, arrival in zip(ticks, self.arrivals)]
+        return max(leads[-50:]) - max(leads[:50])
 
 
 class Pbx:
