@@ -50,7 +50,7 @@ def envelope(samples):
 
 
 def likeness(heard, spoken):
-    """The lowest correlation of a second's envelope with its best match. Other speech stays below 0.8."""
+    """The lowest correlation of a second's envelope with its best match. Other speech stays below 0.7."""
     heard, spoken, scores = envelope(heard), envelope(spoken), []
     for start in range(0, len(spoken) - 199, 200):
         windows = (heard[at : at + 200] for at in range(len(heard) - 199))

@@ -23,6 +23,8 @@ PROMPTS = Path(__file__).parents[2] / "crates/prompts/en"
 NEAR, FAR = (decode((PROMPTS / f"{name}.wav").read_bytes(), "wav")[:32000] for name in ("greeting-menu", "colleague"))
 SECOND = array("h", [0] * 8000)
 COST_S = 15
+# The least likeness behind a jitter buffer, which shifts the audio within a second when it adapts.
+BUFFERED = 0.8
 ACME = "v1/tenants/acme"
 TENANT = {
     "name": "acme",
@@ -49,9 +51,9 @@ def alaw_frames(samples):
     return [octets[at : at + 80] for at in range(0, len(octets), 80)]
 
 
-def expect_speech(heard, spoken, who):
+def expect_speech(heard, spoken, who, least=0.9):
     score = likeness(heard, spoken)
-    expect(score > 0.9, f"{who} has a likeness of {score:.2f} with what was said")
+    expect(score > least, f"{who} has a likeness of {score:.2f} with what was said")
 
 
 def expect_packets(stream, ptime):
@@ -151,7 +153,7 @@ class Scene:
             phone.process.stdin.write("1\n")
             await asyncio.sleep(14)
 
-        expect_speech(decode(await phone.call("600", during), "wav"), FAR, "the prompt")
+        expect_speech(decode(await phone.call("600", during), "wav"), FAR, "the prompt", BUFFERED)
         expect_speech(decode(await self.stored("messages"), "wav"), NEAR, "the message")
 
     async def linphone_talks(self, phone, callee):
@@ -161,7 +163,7 @@ class Scene:
             callee.answered[-1].listen()
             await callee.answered[-1].play(encode(SECOND + FAR + SECOND * 4))
 
-        expect_speech(decode(await phone.call(callee.number, during), "wav"), FAR, "what Linphone hears")
+        expect_speech(decode(await phone.call(callee.number, during), "wav"), FAR, "what Linphone hears", BUFFERED)
         expect_speech(decode(b"".join(callee.answered[-1].payloads()), source), NEAR, "what the callee gets")
         recording = await self.stored("recordings")
         for channel, spoken in enumerate([NEAR, FAR]):
@@ -181,17 +183,17 @@ class Scene:
     async def conference(self):
         self.g729.ptime = 20
         near, far = await self.g729.call("601"), await self.g711.call("601")
-        await self.expect_conversation(near, far)
+        await self.expect_conversation(near, far, BUFFERED)
         near.hang_up()
         far.hang_up()
 
-    async def expect_conversation(self, near, far):
+    async def expect_conversation(self, near, far, least=0.9):
         near.listen()
         far.listen()
         lead, tail = SECOND * 2, SECOND[:4000]
         await together([near.play(g729_frames(lead + NEAR + tail)), far.play(alaw_frames(lead + FAR + tail))])
-        expect_speech(decode(b"".join(near.payloads()), "g729"), FAR, "what the G.729 party gets")
-        expect_speech(decode(b"".join(far.payloads()), "alaw"), NEAR, "what the G.711 party gets")
+        expect_speech(decode(b"".join(near.payloads()), "g729"), FAR, "what the G.729 party gets", least)
+        expect_speech(decode(b"".join(far.payloads()), "alaw"), NEAR, "what the G.711 party gets", least)
 
     async def takeover(self):
         self.g729.ptime = 20
