@@ -7,7 +7,7 @@ import { useManages } from "../../customers/account";
 import { EntryDialog } from "../../customers/page/EntryDialog";
 import { t } from "../../i18n";
 import { DescriptionList, Section, formatDuration, formatMoney, formatPhone } from "../../kit";
-import { useName } from "../../kit/names";
+import { PROVIDER, useName } from "../../kit/names";
 import { May } from "../../kit/rights";
 import type { Cdr } from "../display";
 
@@ -62,7 +62,7 @@ export function Charges({ cdr }: { cdr: Cdr }) {
             label: t("Carrier cost"),
             value: formatMoney(cdr.carrier_cost, cdr.carrier_currency, EXACT),
           },
-          !!cdr.carrier_cost && { label: t("Margin"), value: <Margin cdr={cdr} /> },
+          !!cdr.carrier_cost && cdr.tenant !== PROVIDER && { label: t("Margin"), value: <Margin cdr={cdr} /> },
         ]}
       />
       {isRefunding && (
