@@ -63,7 +63,7 @@ function emergencyUse({ emergency_preferred, emergency_location }: Trunk): strin
 
 const sourceLabel = (source: string): string => SOURCES.find(({ value }) => value === source)?.label ?? source;
 
-const NO_SOURCES = <StatusBadge tone="warning">None, so inbound calls are refused</StatusBadge>;
+const NO_SOURCES = <StatusBadge tone="warning">None: no inbound calls</StatusBadge>;
 
 function Settings({ trunk }: { trunk: Trunk }) {
   const { rate_deck: deck, inbound_rate_deck: inbound, source, calls_per_second: rate } = trunk;
