@@ -52,15 +52,19 @@ const FILES: [(&str, &[&str]); 4] = [
 
 /// Each time that the open version stores, by what a step of cluster time does to it.
 const TIMES: [(&str, &[&str]); 2] = [
-    ("`Subject::shift_times` or `config/shift.rs` moves it", &["Suspicion.witnessed"]),
+    (
+        "`Subject::shift_times` or `config/shift.rs` moves it",
+        &["Suspicion.witnessed", "TestRun.started", "TestRun.reported", "LadderMessage.at"],
+    ),
     ("it stays, as a record of the past or a date of the calendar", &["Erasure.imported_until"]),
 ];
 
 /// Each field of the open version whose example is a phone number, by what happens if that number does not exist.
-const NUMBERS: [(&str, &[&str]); 3] = [
+const NUMBERS: [(&str, &[&str]); 4] = [
     ("`refers_to` returns it, so it exists", &[]),
     ("there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`", &[]),
-    ("no call looks it up", &[]),
+    ("an alert names it", &["TestSchedule.did"]),
+    ("no call looks it up", &["TestSchedule.via"]),
 ];
 
 /// A field, a variant, or a field of a variant.

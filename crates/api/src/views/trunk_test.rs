@@ -75,9 +75,9 @@ pub struct TrunkCheckView {
     pub name: String,
     /// Result. The check's grade.
     pub result: CheckResult,
-    /// Detail. What the test has seen. Example: `"The callee sees +442079460199."`.
+    /// Detail. The test's observation. Example: `"The callee sees +442079460199."`.
     pub detail: String,
-    /// Remedy. The setting that mends a failure. Empty for any other result. Example: `"Set user_phone."`.
+    /// Remedy. The setting that fixes a failure. Empty for any other result. Example: `"Set user_phone."`.
     pub remedy: String,
     /// SIP ladder. The messages of a failed check's calls. Only a trunk's newest test keeps them.
     pub ladder: Vec<SipMessageView>,

@@ -28,12 +28,14 @@ pub(super) fn new_attempts<'a>(
     former: Option<&'a Call>,
     call: &'a Call,
 ) -> impl Iterator<Item = &'a Attempt> {
-    let is_new = move |attempt: &&Attempt| {
-        let known = former.and_then(|former| former.attempts.get(&attempt.number));
-        attempt.answer.is_none() && known.is_none_or(|known| known.trunk != attempt.trunk)
-    };
     let short = call.open_short_attempts().filter(|attempt| common.is_own_trunk(&attempt.trunk));
-    call.open_outbound_attempts().chain(short).filter(is_new)
+    call.open_outbound_attempts().chain(short).filter(move |attempt| is_new(former, attempt))
+}
+
+/// Whether an attempt has yet to leave on its trunk.
+pub(super) fn is_new(former: Option<&Call>, attempt: &Attempt) -> bool {
+    let known = former.and_then(|former| former.attempts.get(&attempt.number));
+    attempt.answer.is_none() && known.is_none_or(|known| known.trunk != attempt.trunk)
 }
 
 impl Trunks {

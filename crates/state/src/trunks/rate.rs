@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Trunks;
-use super::channels::new_attempts;
+use super::channels::{is_new, new_attempts};
 use crate::calls::Call;
 use crate::config::{Common, Trunk};
 use crate::ids::{ClusterTime, TenantId};
@@ -57,7 +57,9 @@ impl Trunks {
         call: &Call,
         now: ClusterTime,
     ) {
-        for attempt in new_attempts(common, former, call) {
+        // The carrier also counts the calls to emergency and service numbers, which never wait.
+        let attempts = call.open_outbound_attempts().chain(call.open_short_attempts());
+        for attempt in attempts.filter(|attempt| is_new(former, attempt)) {
             let Some(rate) = rate_of(common, &attempt.trunk) else { continue };
             let mut starts = self.starts_in_window(&attempt.trunk, now).to_vec();
             starts.push(now);
@@ -98,7 +100,7 @@ mod tests {
                 other => other.map(|_| 0).unwrap(),
             }
         };
-        assert_eq!([20_000, 20_400, 20_500, 21_050].map(|at| wait_ms(at, "+4930123")), [0, 0, 550, 0]);
-        assert_eq!([wait_ms(21_100, "999"), wait_ms(21_500, "+4930123")], [0, 600]);
+        assert_eq!([2_000, 2_400, 2_500, 3_050].map(|at| wait_ms(at, "+4930123")), [0, 0, 550, 0]);
+        assert_eq!([wait_ms(3_100, "999"), wait_ms(3_500, "+4930123")], [0, 600]);
     }
 }

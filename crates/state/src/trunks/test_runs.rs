@@ -16,6 +16,7 @@ use crate::calls::Call;
 use crate::config::{Common, Tenant, TestSchedule, Trunk, ValidationError, check_e164};
 use crate::ids::{ClusterTime, NodeId, TenantId};
 use crate::nodes::Nodes;
+use crate::numbers::calling_code::calling_code;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::Flow;
 use crate::tables::State;
@@ -31,7 +32,7 @@ const MESSAGE_MAX: usize = 2_000;
 const LADDERS_BYTES_MAX: usize = 100_000;
 /// A run that reports nothing for this long has lost its node.
 const SILENCE_MAX_MS: u64 = 90_000;
-/// No emergency or service number has this many digits.
+/// No emergency or service number has this many digits after its country code.
 const DIGITS_MIN: usize = 7;
 const DAY_MS: u64 = 86_400_000;
 /// The check that moves a call to another node.
@@ -59,7 +60,7 @@ pub struct Spent {
     pub cost: Money,
 }
 
-/// What a run is to test.
+/// The subject of a run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct TestOrder {
     #[n(1)]
@@ -168,7 +169,9 @@ pub(crate) fn check_numbers(
 ) -> Result<(), ValidationError> {
     for (field, number) in [Some(did), Some(via).filter(|(_, via)| !via.is_empty())].into_iter().flatten() {
         check_e164(field, number)?;
-        if number.len() <= DIGITS_MIN {
+        // A DID of the cluster is no service number, and may be short in a small country.
+        let prefix = if field == via.0 { calling_code(number) } else { "+" };
+        if number.len() < prefix.len() + DIGITS_MIN {
             let reason = reason!(BadNumber, "is too short: a test dials no emergency or service number");
             return Err(ValidationError::new(field, reason));
         }

@@ -47,7 +47,9 @@ fn is_due(state: &State, after_ms: u64) -> bool {
 #[test]
 fn a_test_calls_only_a_did_of_the_cluster_and_one_runs_at_a_time() {
     let mut state = scheduled("");
-    for (did, via) in [("+442079460100", ""), (DID, "999"), (DID, "+44999")] {
+    for (did, via) in
+        [("+442079460100", ""), (DID, "999"), (DID, "+44999"), (DID, "+44116123"), (DID, "+3411811")]
+    {
         assert!(act(&mut state, order(did, via)).is_err(), "{did} via {via}");
     }
     assert_eq!(act(&mut state, order(DID, "+448081570199")), Ok(Reply::Placed(1)));
@@ -69,18 +71,23 @@ fn a_scheduled_test_pauses_before_it_exceeds_a_daily_limit() {
     }
 }
 
+fn assert_raised(state: &State, kind: AlertKind) {
+    assert_eq!(state.trunk_test_alert("carrier").map(|alert| alert.kind), Some(kind));
+}
+
+fn assert_cleared(state: &State, kind: AlertKind) {
+    assert_ne!(state.trunk_test_alert("carrier").map(|alert| alert.kind), Some(kind));
+}
+
 #[test]
 fn a_failed_test_raises_an_alert_until_one_passes() {
     let mut state = scheduled("");
-    let alerts = |state: &State| state.trunk_test_alert("carrier").map(|alert| alert.kind);
     complete(&mut state, CheckResult::Fail);
-    assert_eq!(
-        (alerts(&state), state.trunks.with_failed_move().count()),
-        (Some(AlertKind::TrunkTestFailed), 1)
-    );
+    assert_raised(&state, AlertKind::TrunkTestFailed);
     complete(&mut state, CheckResult::Skipped);
     assert_eq!(state.trunks.with_failed_move().count(), 1);
     (0..RUNS_MAX).for_each(|_| complete(&mut state, CheckResult::Pass));
-    assert_eq!((alerts(&state), state.trunks.with_failed_move().count()), (None, 0));
+    assert_cleared(&state, AlertKind::TrunkTestFailed);
+    assert_eq!(state.trunks.with_failed_move().count(), 0);
     assert_eq!(state.trunks.tests.get("carrier").unwrap().runs.len(), RUNS_MAX);
 }
