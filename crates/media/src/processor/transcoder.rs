@@ -5,13 +5,15 @@ use std::collections::VecDeque;
 
 use super::comfort_noise::ComfortNoise;
 use super::jitter_buffer::JitterBuffer;
-use super::{DecodedPacket, Event, FRAME, Frame, PayloadKind, Processor};
+use super::{DecodedPacket, Event, Frame, PayloadKind, Processor};
+use crate::band::Pcm;
 use crate::plan::{EndId, ProcessorPlan};
 
 /// Maximum number of buffered frames. The oldest are dropped on overflow.
 const BUFFER_FRAMES: usize = 10;
 /// How far a late packet can be behind: one second.
 const LATE_SAMPLES_MAX: i32 = 8_000;
+const FRAME_SAMPLES: i32 = 160;
 
 /// Transcodes one direction.
 #[derive(Debug)]
@@ -24,6 +26,11 @@ pub(super) struct Transcoder {
     frames: u32,
     /// Set while the sender pauses, if it has described its background.
     noise: Option<ComfortNoise>,
+    /// The samples by which the output's clock is ahead of the sender's. Noise follows the wall clock, and so goes on
+    /// while the sender collects its next packet.
+    lead: i32,
+    /// The frames of noise that are left out to undo that lead.
+    frames_to_skip: i32,
 }
 
 impl Transcoder {
@@ -35,7 +42,25 @@ impl Transcoder {
             next: None,
             frames: 0,
             noise: None,
+            lead: 0,
+            frames_to_skip: 0,
         }
+    }
+
+    fn follow_noise(&mut self, level: Option<u16>) {
+        if let Some(level) = level {
+            self.noise = Some(ComfortNoise::updated(self.noise.take(), level));
+        }
+    }
+
+    fn poll_noise(&mut self, now_us: u64) -> Option<Pcm> {
+        let samples = self.noise.as_mut()?.poll(now_us)?;
+        if self.frames_to_skip > 0 {
+            self.frames_to_skip -= 1;
+            return None;
+        }
+        self.lead = self.lead.saturating_add(FRAME_SAMPLES);
+        Some(samples)
     }
 }
 
@@ -48,35 +73,30 @@ impl Processor for Transcoder {
         if packet.end != self.from || packet.kind != PayloadKind::Audio {
             return;
         }
-        if self.noise.is_some() && !packet.samples.is_empty() {
-            // The noise has filled the pause.
-            (self.noise, self.next) = (None, None);
-        }
-        if let Some(level) = packet.comfort_noise {
-            self.noise = Some(ComfortNoise::updated(self.noise.take(), level));
-        }
-        if packet.samples.is_empty() {
-            return;
-        }
-        let pause = packet.time.wrapping_sub(self.next.unwrap_or(packet.time));
-        let pause = match pause.cast_signed() {
-            0.. => pause,
+        let Some(length) = u32::try_from(packet.samples.len()).ok().filter(|length| *length > 0) else {
+            return self.follow_noise(packet.comfort_noise);
+        };
+        let pause = packet.time.wrapping_sub(self.next.unwrap_or(packet.time)).cast_signed();
+        self.lead = match pause {
+            0.. if self.next.is_some() => self.lead.saturating_sub(pause),
             // The packet is late: the audio after it has already been sent.
-            behind if behind >= -LATE_SAMPLES_MAX => return,
-            // The sender has restarted its timestamps, as after a change of its source.
+            ..0 if pause >= -LATE_SAMPLES_MAX => return,
+            // The sender has begun, or has restarted its timestamps, as after a change of its source.
             _ => 0,
         };
-        let length = u32::try_from(packet.samples.len()).unwrap_or(0);
         self.next = Some(packet.time.wrapping_add(length));
         // Preserve gaps from loss or silence suppression in the output.
-        let frame = u32::try_from(FRAME).unwrap_or(1);
-        self.frames = self.frames.wrapping_add(pause / frame);
+        let gap = self.lead.min(0) / -FRAME_SAMPLES;
+        self.frames = self.frames.wrapping_add(gap.cast_unsigned());
+        self.lead = (self.lead + gap * FRAME_SAMPLES).min(LATE_SAMPLES_MAX);
+        (self.noise, self.frames_to_skip) = (None, self.lead.max(0) / FRAME_SAMPLES);
+        self.follow_noise(packet.comfort_noise);
         self.buffer.set_band(packet.native().0);
         self.buffer.push(packet);
     }
 
     fn poll_frame(&mut self, now_us: u64, _: &mut VecDeque<Event>) -> Option<Frame> {
-        let samples = self.buffer.pop_frame().or_else(|| self.noise.as_mut()?.poll(now_us))?;
+        let samples = self.buffer.pop_frame().or_else(|| self.poll_noise(now_us))?;
         self.frames = self.frames.wrapping_add(1);
         Some(Frame { to: self.to, number: self.frames, samples })
     }
@@ -115,5 +135,24 @@ mod tests {
         transcoder.on_packet(DecodedPacket::narrowband(EndId(0), 8_000, &[7; 160]), &mut events);
         let next = [0, 1].map(|_| transcoder.poll_frame(1_100_000, &mut events).map(|frame| frame.number));
         assert_eq!(next, [Some(51), None]);
+    }
+
+    #[test]
+    fn noise_that_outlasts_each_pause_does_not_make_the_clock_run_fast() {
+        let (mut transcoder, mut events) = (Transcoder::new(EndId(0), EndId(1)), VecDeque::new());
+        let mut last = 0;
+        for tick in 0..1_000_u32 {
+            // Each second has one packet of 60 ms, and then a SID that arrives 40 ms sooner after its audio.
+            let packet = |samples| DecodedPacket::narrowband(EndId(0), tick * 160, samples);
+            match tick % 50 {
+                0 => transcoder.on_packet(packet(&[7; 480]), &mut events),
+                1 => transcoder
+                    .on_packet(DecodedPacket { comfort_noise: Some(100), ..packet(&[]) }, &mut events),
+                _ => {}
+            }
+            let due = std::iter::from_fn(|| transcoder.poll_frame(u64::from(tick) * 20_000, &mut events));
+            last = due.last().map_or(last, |frame| frame.number);
+        }
+        assert!(last.abs_diff(1_000) <= 3, "{last}");
     }
 }
