@@ -196,6 +196,11 @@ impl Latch {
         }
     }
 
+    /// Whether the peer's SDP names an address for this stream.
+    pub fn has_sdp_address(&self) -> bool {
+        self.signalled.sdp_address.is_some()
+    }
+
     /// The latched address, if any.
     pub fn latched(&self) -> Option<SocketAddr> {
         self.learned.map(|learned| learned.address)

@@ -260,7 +260,11 @@ impl Relay {
         if let Some(digit) = digit.filter(|_| end.filters_codes()) {
             end.codes.begin_event(now_us, header, digit, is_queued);
         }
-        Some(end.codes.push(header))
+        let verdict = end.codes.push(header);
+        if digit.is_some() && end.sinks.is_empty() {
+            end.codes.withhold_rest(header);
+        }
+        Some(verdict)
     }
 
     /// Rewrites the packet in place for its next sink. Send it, then call again with the same buffer.
@@ -273,6 +277,9 @@ impl Relay {
             fan_out.next_sink += 1;
             let Some(payload_type) = payload_type else {
                 source.dropped.unmapped += 1;
+                self.end_mut(end)
+                    .into_iter()
+                    .for_each(|sink| sink.outgoing.leave_out(fan_out.source, fan_out.header));
                 continue;
             };
             let Some(sink) = self.end_mut(end) else { continue };

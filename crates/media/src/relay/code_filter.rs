@@ -26,6 +26,12 @@ impl CodeFilter {
         }
     }
 
+    /// Withholds the further packets of an event that was meant for Tandem, such as the key that accepts a call. The
+    /// party may be bridged before it releases the key.
+    pub(super) fn withhold_rest(&mut self, header: Header) {
+        self.event = Some((header.payload_type, header.timestamp));
+    }
+
     /// Returns whether this packet is withheld, and whether the one before it was.
     pub(super) fn push(&mut self, header: Header) -> (bool, bool) {
         let is_withheld = self.event == Some((header.payload_type, header.timestamp));

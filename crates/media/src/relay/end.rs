@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use super::code_filter::CodeFilter;
 use super::dtmf::DtmfSender;
 use super::keepalive::Keepalive;
-use super::packetizer::Packetizer;
+use super::packetizer::{FrameSequence, Packetizer};
 use super::payloads::{PayloadMap, Payloads};
 use super::reception::Outgoing;
 use super::report::RtcpState;
@@ -50,6 +50,7 @@ pub(super) struct End {
     /// Until when a relayed DTMF event takes the place of generated audio.
     pub(super) relayed_event_until_us: u64,
     pub(super) packetizer: Option<Box<Packetizer>>,
+    pub(super) frame_sequence: FrameSequence,
     pub(super) g729: Option<crate::external::G729Link>,
     /// The payload type of DTMF events to report, and the timestamp of the last event.
     dtmf_payload_type: Option<u8>,
@@ -104,6 +105,7 @@ impl End {
             dtmf: None,
             relayed_event_until_us: 0,
             packetizer: None,
+            frame_sequence: FrameSequence::default(),
             g729: None,
             dtmf_payload_type: None,
             last_dtmf_timestamp: None,
@@ -307,9 +309,10 @@ impl End {
         self.may_send
     }
 
-    /// Whether this end uses RTCP.
+    /// Whether this end uses RTCP. An inactive stream does too (RFC 3264 section 5.1).
     pub(super) fn uses_rtcp(&self) -> bool {
-        self.carries != MediaKind::Datagrams && (self.may_send || self.may_receive)
+        self.carries != MediaKind::Datagrams
+            && (self.may_send || self.may_receive || self.latch.has_sdp_address())
     }
 
     /// Video and text ends report no counters, so that call quality reflects audio only.

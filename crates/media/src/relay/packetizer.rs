@@ -27,6 +27,28 @@ pub(super) struct Packet {
     pub(super) len: usize,
 }
 
+/// The sequence numbers of generated frames. A pause leaves no gap in them, which the party would count as loss (RFC
+/// 3551 section 4.1).
+#[derive(Debug, Default)]
+pub(super) struct FrameSequence {
+    next: Option<(EndId, u32)>,
+    /// The frames of all pauses so far.
+    skipped: u32,
+}
+
+impl FrameSequence {
+    /// A frame's sequence number, and whether it follows a pause.
+    pub(super) fn push(&mut self, (source, number): (EndId, u32)) -> (u16, bool) {
+        let expected =
+            self.next.replace((source, number.wrapping_add(1))).filter(|(known, _)| *known == source);
+        let pause =
+            expected.map(|(_, next)| number.wrapping_sub(next)).filter(|pause| pause.cast_signed() > 0);
+        self.skipped = self.skipped.wrapping_add(pause.unwrap_or(0));
+        let [.., high, low] = number.wrapping_sub(self.skipped).to_be_bytes();
+        (u16::from_be_bytes([high, low]), pause.is_some())
+    }
+}
+
 impl Packetizer {
     /// The state under a new plan. Returns `None` where frames are sent as they are: up to 20 ms, and above 60 ms.
     pub(super) fn planned(before: Option<Box<Self>>, ptime_ms: Option<u16>) -> Option<Box<Self>> {

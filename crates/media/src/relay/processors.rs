@@ -259,15 +259,10 @@ impl End {
                 Some(len)
             });
         }
-        let [.., high, low] = number.to_be_bytes();
+        let (sequence, marker) = self.frame_sequence.push((source, number));
         let ticks = u32::try_from(FRAME).unwrap_or(0) * coding.ticks_per_sample();
-        let header = Header {
-            marker: false,
-            payload_type,
-            sequence: u16::from_be_bytes([high, low]),
-            timestamp: number.wrapping_mul(ticks),
-            ssrc: 0,
-        };
+        let header =
+            Header { marker, payload_type, sequence, timestamp: number.wrapping_mul(ticks), ssrc: 0 };
         self.write_packet(now_us, source, (header, RATE * coding.ticks_per_sample()), out, |end, payload| {
             encode_payload(end, (payload_type, coding), payload).filter(|length| *length > 0)
         })

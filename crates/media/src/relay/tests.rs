@@ -195,6 +195,15 @@ fn the_media_timeout_counts_from_the_plan_or_the_last_packet_of_any_end() {
 }
 
 #[test]
+fn an_inactive_stream_keeps_its_rtcp() {
+    let (mut relay, mut plan) = (session(2), plan());
+    relayed(&mut relay, 0, A, alice(), header(1));
+    (plan.ends[1].may_send, plan.ends[1].may_receive) = (false, false);
+    relay.apply(20_000, &plan);
+    assert!(relay.poll_rtcp(9_000_000, 9 << 32, B, &mut [0; 256]).is_some());
+}
+
+#[test]
 fn rtcp_reports_describe_their_own_leg_and_measure_its_round_trip_time() {
     let mut relay = session(2);
     relayed(&mut relay, 0, A, alice(), header(1));

@@ -137,6 +137,14 @@ impl OutgoingStream {
         self.source = None;
     }
 
+    /// Leaves no gap for a packet of the current source that is not sent, because the party would count it as lost.
+    pub fn leave_out(&mut self, source: Source, header: Header) {
+        let is_next = header.sequence.wrapping_add(self.sequence_offset) == self.sequence.wrapping_add(1);
+        if self.source == Some(source) && is_next {
+            self.sequence_offset = self.sequence_offset.wrapping_sub(1);
+        }
+    }
+
     /// Accounts for time that the last packets covered without advancing the timestamp, as those of a DTMF event do.
     pub fn skip(&mut self, ticks: u32) {
         self.timestamp = self.timestamp.wrapping_add(ticks);

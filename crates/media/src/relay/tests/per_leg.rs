@@ -188,6 +188,26 @@ fn a_star_and_the_digits_after_it_are_withheld_without_a_gap_in_the_stream() {
 }
 
 #[test]
+fn a_key_that_is_held_until_after_the_bridge_does_not_reach_the_other_party() {
+    let (mut relay, mut bridged) = (session(2), plan());
+    bridged.ends[0].dtmf_payload_type = Some(101);
+    let mut alone = bridged.clone();
+    alone.unlink(B);
+    relay.apply(0, &alone);
+    let mut passed = Vec::new();
+    for (sequence, (ms, code)) in (1_u16..).zip([(0, 1), (0, 1), (0, 1), (600, 4)]) {
+        let event = Header { payload_type: 101, timestamp: ms * 8, ..header(sequence) };
+        let (mut packet, now_us) = (bytes(event, &[code, 10, 0, 160]), u64::from(ms) * 1_000);
+        let mut fan_out = relay.handle_rtp(now_us, A, alice(), &packet).expect("it is accepted");
+        passed.extend(relay.forward(&mut fan_out, &mut packet).map(|_| code));
+        relay.apply(now_us, &bridged);
+    }
+    assert_eq!(passed, [4]);
+    let reported = Vec::from_iter(std::iter::from_fn(|| relay.poll_event()));
+    assert_eq!(reported, [Event::Digit(A, '1'), Event::Digit(A, '4')]);
+}
+
+#[test]
 fn a_receive_only_payload_type_is_accepted_but_never_sent() {
     let (mut relay, mut plan) = (session(2), plan());
     let renumbered =
@@ -239,6 +259,35 @@ fn transcoding_continues_when_the_sender_restarts_its_timestamps() {
         timestamps.extend(due(&mut relay, ms).iter().map(|(header, _)| header.timestamp));
     }
     assert_eq!(timestamps, [50_000, 50_160, 50_320, 50_480]);
+}
+
+#[test]
+fn a_pause_in_transcoded_audio_is_no_packet_loss() {
+    let (mut relay, mut sent) = (transcoding(), Vec::new());
+    for (sequence, frame) in (1_u16..).zip([0, 1, 52, 53]) {
+        let ms = u64::from(frame) * 20;
+        relayed(&mut relay, ms, A, alice(), Header { timestamp: frame * 160, ..header(sequence) });
+        sent.extend(
+            due(&mut relay, ms).iter().map(|(header, _)| (header.sequence, header.timestamp, header.marker)),
+        );
+    }
+    assert_eq!(sent[1..], [(1001, 50_160, false), (1002, 58_320, true), (1003, 58_480, false)]);
+}
+
+#[test]
+fn audio_that_is_withheld_between_two_events_is_no_packet_loss() {
+    let (mut relay, mut sent) = (transcoding(), Vec::new());
+    for (sequence, payload_type) in (1_u16..).zip([101, 8, 8, 101]) {
+        let packets = relayed(
+            &mut relay,
+            u64::from(sequence) * 20,
+            A,
+            alice(),
+            Header { payload_type, ..header(sequence) },
+        );
+        sent.extend(packets.iter().map(|(_, header)| header.sequence));
+    }
+    assert_eq!(sent, [1000, 1001]);
 }
 
 #[test]
