@@ -45,6 +45,7 @@ pub use leg::{Leg, SignallingPath};
 pub use media::extra_streams::{count_extra_streams, extra_streams_of};
 pub use media::webrtc::Handshake;
 pub use media::{has_unreadable_body, is_relayable, offers_other_family};
+pub(crate) use setup::CSEQ_BLOCK;
 pub use setup::{InterruptedCall, Setup, SetupTarget};
 pub use shell::{Awaited, Shell};
 pub(crate) use signalling::messages::{ALLOW, last_cseq, unsupported_option_tags};
@@ -330,6 +331,8 @@ impl Call {
             Input::Pickup(joiner) => self.on_pickup(now, *joiner),
             Input::Control(order) => self.on_control(now, *order, None),
             Input::LinksInspected { found, order } => self.on_control(now, *order, Some(*found)),
+            Input::Dtmf { end, digit } | Input::WithheldDtmf { end, digit }
+                if self.legs.is_second_key_in_media(now, end, digit) => {}
             Input::Dtmf { end, digit } => self.on_dtmf(now, end, digit, false),
             Input::WithheldDtmf { end, digit } => self.on_dtmf(now, end, digit, true),
             Input::WebhookResponse { number, answer } => self.on_webhook_response(now, number, answer),

@@ -15,6 +15,7 @@ mod owner;
 pub mod quirks;
 mod rejections;
 pub(crate) mod relay;
+mod replacements;
 mod requests;
 mod stand_in;
 pub mod transport;
@@ -200,6 +201,7 @@ pub struct Endpoint {
     /// BYEs that arrived on connections and were forwarded to another node.
     forwarded_byes: Vec<owner::ForwardedBye>,
     rejections: rejections::RelayedRejections,
+    replacements: replacements::Replacements,
     relay: relay::Relay,
     offers: stand_in::Offers,
     /// The value of the `Server` header.
@@ -239,6 +241,7 @@ impl Endpoint {
             unsent_byes: Vec::new(),
             forwarded_byes: Vec::new(),
             rejections: rejections::RelayedRejections::default(),
+            replacements: replacements::Replacements::default(),
             relay: relay::Relay::default(),
             offers: stand_in::Offers::default(),
             product,
@@ -252,7 +255,11 @@ impl Endpoint {
         match input {
             Input::Received { flow, message } => self.on_message(ctx, flow, message),
             Input::Malformed { flow, bytes, error } => self.reject_malformed(now_ms, flow, &bytes, error),
-            Input::FlowLost { flow } => self.table.transport_error(now_ms, &FlowPeer(flow)),
+            Input::FlowLost { flow } => {
+                let lost = FlowPeer(flow);
+                self.table.move_ringing_invites(&lost, || self.replacements.open(ctx, &lost.0).map(FlowPeer));
+                self.table.transport_error(now_ms, &lost);
+            }
             Input::Respond { under: Some(epoch), ref message, .. }
             | Input::Request { under: epoch, ref message, .. }
             | Input::Adopt { under: epoch, invite: ref message, .. }
@@ -359,6 +366,15 @@ impl Endpoint {
         }
         if unclaimed::is_unclaimed(ctx, &flow, &message) {
             return self.hang_up_unclaimed(ctx, flow, &message);
+        }
+        if self.answers_bye_of_another_node(ctx, &flow, &message) {
+            let others = ctx
+                .view
+                .nodes
+                .records()
+                .keys()
+                .filter(|node| **node != ctx.node() && !ctx.view.nodes.is_down(**node));
+            return others.for_each(|node| self.forward(ctx, *node, flow.clone(), message.clone()));
         }
         match self.message_owner(ctx, &flow, &message) {
             MessageOwner::Here => self.table.receive(ctx.now.steady_ms, FlowPeer(flow), message),

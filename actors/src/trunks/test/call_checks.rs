@@ -22,7 +22,7 @@ const DIGITS: &str = "1550#";
 const SESSION_TIME: Duration = Duration::from_secs(48);
 /// The time in which a lost tone is noticed and reported.
 const SETTLE_TIME: Duration = Duration::from_millis(500);
-const ASK_CARRIER: &str = "No setting mends this. Send the ladder to the carrier.";
+const ASK_CARRIER: &str = "No setting fixes this. Send the ladder to the carrier.";
 const AUDIO_REMEDY: &str = "Check that the firewall admits the RTP ports, and the node's `rtp.advertise`. \
     Add the carrier's media hosts to `from`.";
 
@@ -380,7 +380,7 @@ async fn grade_move(line: &mut Line, talk: &Talk, to: NodeId) -> Grade {
     }
 }
 
-/// The longer of the two sides' silences since `began`. The moved call listens anew, so its first tone ends its gap.
+/// The longer of the two sides' silences since `began`. The moved call starts to listen again, so its first tone ends its gap.
 async fn audio_gap_ms(line: &mut Line, talk: &Talk, began: ClusterTime) -> Result<u64, &'static str> {
     if talk.audio.is_err() {
         return Err("the call still has no audio");

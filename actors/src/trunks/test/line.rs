@@ -100,7 +100,9 @@ impl Line {
     }
 
     pub(super) fn names(&self, nodes: impl IntoIterator<Item = NodeId>) -> String {
-        nodes.into_iter().map(|node| self.name(node)).collect::<Vec<_>>().join(", ")
+        let mut names: Vec<_> = nodes.into_iter().map(|node| self.name(node)).collect();
+        names.sort();
+        names.join(", ")
     }
 
     async fn ask(&self, node: NodeId, action: Action) -> Option<Vec<Sighting>> {

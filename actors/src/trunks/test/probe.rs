@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use tandem_encoding::Record;
 use tandem_state::config::Trunk;
 use tandem_state::trunks::test_runs::LadderMessage;
-use tandem_state::{CallId, CarrierRate, Cause, ClusterTime, Flow, NodeId, TenantId};
+use tandem_state::{CallId, CarrierRate, ClusterTime, Flow, NodeId, TenantId};
 use tandem_switching::Call;
 use tandem_switching::call::{Input, TestInput};
 use tandem_switching::features::trunk_test::{self, TestCall};
@@ -130,7 +130,7 @@ pub(crate) enum Sighting {
     Tone(#[n(1)] CallId, #[n(2)] bool, #[n(3)] ClusterTime),
 }
 
-/// What an endpoint does with a call to a DID.
+/// An endpoint's decision on a call to a DID.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Test,
@@ -277,7 +277,7 @@ pub(crate) fn serve(calls: &Arc<Calls>, ProbeRequest { did, action }: ProbeReque
                 Order::Hold(is_on) => Input::Test(TestInput::Hold(is_on)),
                 Order::ShortenSession => Input::Test(TestInput::ShortenSession),
                 Order::Move(to) => Input::Move { to },
-                Order::HangUp => Input::HangUp(Cause::NormalClearing),
+                Order::HangUp => Input::Test(TestInput::HangUp),
             });
             Some(Vec::new())
         }

@@ -61,7 +61,7 @@ fn status_of(line: &Line, pair: &Pair) -> Option<(u16, String)> {
     Some((last.message.status()?, advice::status_line(&last.message)))
 }
 
-/// What has become of a call that did not come back, as the end of a sentence.
+/// The outcome of a call that did not come back, as the end of a sentence.
 pub(super) fn fate(line: &Line, pair: &Pair) -> String {
     let has = |is_sent: bool| line.messages(&pair.out).any(|seen| seen.entry.is_sent == is_sent);
     match status_of(line, pair) {
@@ -126,7 +126,7 @@ async fn cancel(line: &mut Line, pair: &Pair) -> Grade {
     };
     let has_ended = |line: &Line| line.final_response(&pair.out, 0).is_some();
     line.until(STEP_TIME, |line| (has_arrived(line) && has_ended(line)).then_some(())).await;
-    let remedy = "No setting mends this. Send the ladder to the carrier.";
+    let remedy = "No setting fixes this. Send the ladder to the carrier.";
     match (has_arrived(line), has_ended(line)) {
         (true, true) => Grade::Pass("A CANCEL stops the ringing.".to_owned()),
         (false, _) => Grade::fail("The callee rings on after a CANCEL.", remedy, pair),

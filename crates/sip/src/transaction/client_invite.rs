@@ -86,6 +86,11 @@ impl ClientInvite {
         self.invite.as_ref()
     }
 
+    /// Whether it begins a dialog, and has had only provisional responses.
+    pub fn is_ringing(&self) -> bool {
+        self.state == State::Proceeding && self.request().is_some_and(|invite| invite.to().tag().is_none())
+    }
+
     fn on_response(&mut self, now_ms: u64, response: Message) {
         let status = response.status().unwrap_or(0);
         match (self.state, status) {

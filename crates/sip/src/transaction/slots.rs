@@ -128,6 +128,15 @@ impl<P: Peer> Slots<P> {
         self.free.push(at);
     }
 
+    /// Gives a transaction another peer.
+    pub(super) fn set_peer(&mut self, at: usize, peer: P) {
+        let Some(slot) = self.get(at) else { return };
+        let (key, machine) = (slot.key.clone(), slot.machine.clone());
+        self.remove(at);
+        let at = self.insert(key, machine, peer);
+        self.reschedule(at);
+    }
+
     /// Updates the deadline index from the slot's state machine.
     pub(super) fn reschedule(&mut self, at: usize) {
         let Some(slot) = self.slots.get_mut(at).and_then(Option::as_mut) else { return };

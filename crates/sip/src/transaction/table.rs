@@ -212,6 +212,20 @@ impl<P: Peer> Table<P> {
         Ok(())
     }
 
+    /// Moves the INVITEs that ring at a peer to the one that `replacement` returns, which is only called if there are
+    /// any.
+    pub fn move_ringing_invites(&mut self, peer: &P, replacement: impl FnOnce() -> Option<P>) {
+        let is_ringing = |at: &usize| match self.slots.get(*at).map(|slot| &slot.machine) {
+            Some(Machine::ClientInvite(invite)) => invite.is_ringing(),
+            Some(Machine::ServerInvite(invite)) => invite.is_proceeding(),
+            _ => false,
+        };
+        let ringing: Vec<usize> = self.slots.of_peer(peer).into_iter().filter(is_ringing).collect();
+        if let Some(other) = ringing.first().and_then(|_| replacement()) {
+            ringing.into_iter().for_each(|at| self.slots.set_peer(at, other.clone()));
+        }
+    }
+
     /// Reports a transport error to every transaction with this peer.
     pub fn transport_error(&mut self, now_ms: u64, peer: &P) {
         for at in self.slots.of_peer(peer) {

@@ -211,8 +211,19 @@ impl Legs {
 
     /// The default ring time. The caller's `Expires` limits it until the answer (RFC 3261 section 13.3.1).
     pub(in crate::call) fn ring_ms(&self) -> u64 {
-        let Stage::Invited { invite, .. } = self.caller.dialog.stage() else { return self.settings.ring_ms };
-        invite.expires().map_or(u64::MAX, |seconds| u64::from(seconds) * 1_000).min(self.settings.ring_ms)
+        self.within_caller_expires(self.settings.ring_ms)
+    }
+
+    /// The ring time of a direct call that has a carrier's early media, which may be an IVR or a queue.
+    pub(in crate::call) fn early_media_ring_ms(&self) -> u64 {
+        /// The longest that the PSTN waits for an answer (timer T9 of ITU-T Q.118).
+        const EARLY_MEDIA_RING_MS: u64 = 180_000;
+        self.within_caller_expires(self.settings.ring_ms.max(EARLY_MEDIA_RING_MS))
+    }
+
+    fn within_caller_expires(&self, ms: u64) -> u64 {
+        let Stage::Invited { invite, .. } = self.caller.dialog.stage() else { return ms };
+        invite.expires().map_or(u64::MAX, |seconds| u64::from(seconds) * 1_000).min(ms)
     }
 
     pub(in crate::call) fn wait_for_targets(&mut self, now: Now, ring_ms: u64) {

@@ -1,6 +1,7 @@
 //! SDP offer/answer for each leg: codecs and SRTP keys.
 
 mod added_codecs;
+mod double_keys;
 pub(super) mod dtmf;
 pub(super) mod early;
 pub(super) mod extra_streams;
@@ -107,6 +108,19 @@ impl Leg {
         Some(self.build_relayed_sdp(&far, None))
     }
 
+    /// The same for an offer within the call. A hold by `inactive` becomes `sendonly`, so that this party gets music.
+    pub(super) fn relay_reoffer(&mut self, far: &SdpText) -> Option<SdpText> {
+        let sdp = far.parsed()?;
+        let is_inactive = sdp.audio().is_some_and(|line| sdp.direction(line) == Direction::Inactive);
+        if !is_inactive || self.holds() || self.is_link() {
+            return self.relay_sdp(far);
+        }
+        let mut sdp = sdp.clone();
+        let at = relay::main_line(&sdp)?;
+        sdp.media.get_mut(at)?.set_direction(Direction::SendOnly);
+        self.relay_sdp(&sdp.to_string().into())
+    }
+
     /// The SDP to offer to targets that are dialled for this leg. A hold direction is reset to `sendrecv`, because it
     /// stems from a party that has left the call.
     pub(super) fn offer_for_targets(&self) -> Option<SdpText> {
@@ -138,14 +152,20 @@ impl Leg {
         {
             answered.adopt_payload_types(offered);
         }
-        // The answer to `sendonly` cannot be `sendrecv` (RFC 3264 section 6.1), which is what Teams was offered.
-        let has = |sdp: &Sdp, direction| sdp.audio().is_some_and(|line| sdp.direction(line) == direction);
-        if offer.as_deref().is_some_and(|offer| has(offer, Direction::SendOnly))
-            && has(&far, Direction::SendRecv)
-            && let Some(at) = relay::main_line(&far)
+        // The other leg's offer may have had another direction (RFC 3264 section 6.1): Teams gets `sendrecv` for
+        // `sendonly`, and a held party `sendonly` for `inactive`.
+        let direction = |sdp: &Sdp| sdp.audio().map(|line| sdp.direction(line));
+        let corrected = match (offer.as_deref().and_then(direction), direction(&far)) {
+            (Some(Direction::SendOnly), Some(Direction::SendRecv)) => Some(Direction::RecvOnly),
+            (Some(Direction::Inactive), Some(answered)) if answered != Direction::Inactive => {
+                Some(Direction::Inactive)
+            }
+            _ => None,
+        };
+        if let Some((corrected, at)) = corrected.zip(relay::main_line(&far))
             && let Some(answered) = far.to_mut().media.get_mut(at)
         {
-            answered.set_direction(Direction::RecvOnly);
+            answered.set_direction(corrected);
         }
         self.keep_dtmf_events(&mut far, offer.as_deref());
         Some(self.build_relayed_sdp(&far, offer.as_deref()))
@@ -460,6 +480,11 @@ pub(super) fn music_on_hold() -> Clip {
     Clip { id: u32::MAX - 1, segments, repeats: true }
 }
 
+fn ringback() -> Clip {
+    let segments = vec![AudioSegment { name: super::flow::RINGBACK.to_owned(), samples: None }];
+    Clip { id: u32::MAX - 3, segments, repeats: true }
+}
+
 fn is_null_address(ip: IpAddr) -> bool {
     ip.is_unspecified()
 }
@@ -467,7 +492,7 @@ fn is_null_address(ip: IpAddr) -> bool {
 impl Legs {
     fn has_no_common_codec(&self, callee: &Leg) -> bool {
         let (ours, theirs) = (&self.caller.media.codec, &callee.media.codec);
-        if ours == theirs || ours.is_empty() || theirs.is_empty() {
+        if ours == theirs || ours.is_empty() || theirs.is_empty() || callee.t38().is_some() {
             return false;
         }
         if self.has_handed_over_leg(callee) {

@@ -35,7 +35,7 @@ use crate::routing::caller_id::{self, Identity};
 use crate::routing::trunks::TrunkLine;
 
 /// The number of CSeq values reserved for each call epoch.
-pub(super) const CSEQ_BLOCK: u32 = 65_536;
+pub(crate) const CSEQ_BLOCK: u32 = 65_536;
 
 /// The parameters of a new call.
 #[derive(Debug, Clone)]

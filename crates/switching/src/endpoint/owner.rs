@@ -132,6 +132,25 @@ impl Endpoint {
         }
     }
 
+    /// Whether this responds to a BYE that this node has relayed for a call that had moved. That call has ended, so
+    /// nothing names the sender, which may have to answer a challenge.
+    pub(super) fn answers_bye_of_another_node(
+        &self,
+        ctx: &NodeContext<'_>,
+        flow: &Flow,
+        message: &Message,
+    ) -> bool {
+        let has_ended = |dialog: DialogId| {
+            !ctx.local.has_dialog(dialog) && ctx.view.calls.call_of(dialog.into()).is_none()
+        };
+        message.is_response()
+            && *message.method() == Method::Bye
+            && message.cseq().number / call::CSEQ_BLOCK > 1
+            && ctx.view.nodes.holder_of(flow) == ctx.node()
+            && DialogId::of_incoming(message).is_some_and(has_ended)
+            && !self.table.awaits(message)
+    }
+
     pub(super) fn message_owner(
         &self,
         ctx: &NodeContext<'_>,

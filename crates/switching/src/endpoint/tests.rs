@@ -316,3 +316,24 @@ fn a_ringing_links_retransmitted_invite_is_no_new_request() {
     assert_eq!(retransmit_to_call_of(2), ["INVITE for n2"]);
     assert_eq!(retransmit_to_call_of(1), Vec::<String>::new(), "a successor has yet to adopt the INVITE");
 }
+
+#[test]
+fn calls_ring_on_when_a_carriers_connection_closes_and_fail_if_the_next_one_does() {
+    let mut harness = Harness::new(1);
+    let trunk = r#"{"name": "carrier", "proxy": "sip:192.0.2.1:5070;transport=tcp"}"#;
+    let trunk: tandem_state::config::Trunk = serde_json::from_str(trunk).unwrap();
+    let changes = vec![tandem_state::config::ConfigChange::put("", trunk)];
+    harness.state = fixture::state();
+    fixture::apply(&mut harness.state, 2_000, tandem_state::Command::Configure { changes });
+    harness.node.can_connect = true;
+    let (first, next) = (flow(1), Flow { remote: "192.0.2.1:5070".parse().unwrap(), ..flow(99) });
+    let text = String::from_utf8_lossy(request("INVITE", 1, "").bytes())
+        .replace("z9hG4bKc1", &DialogId::from(LEG).branch(1, ""));
+    let ringing = text.replace("INVITE sip:102@acme.example SIP/2.0", "SIP/2.0 180 Ringing");
+    let [invite, ringing] = [text, ringing].map(|text| Message::parse(text.into()).unwrap());
+    harness.handle(Input::Request { message: invite, flow: first.clone(), under: NodeEpoch(1) });
+    assert_eq!(harness.handle(Input::Received { flow: first.clone(), message: ringing }).len(), 1);
+    assert_eq!(harness.handle(Input::FlowLost { flow: first }), [""; 0]);
+    let failure = "told TransportError { method: Invite, cseq: 1 }";
+    assert_eq!(harness.handle(Input::FlowLost { flow: next }), [failure]);
+}

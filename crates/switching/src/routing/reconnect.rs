@@ -8,8 +8,10 @@ use std::net::SocketAddr;
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
+use tandem_sip::method::Method;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
+use tandem_state::config::Trunk;
 use tandem_state::{Binding, Flow, State, TenantId, Transport};
 
 use super::{sent_by, substitute_flow, teams, trunks};
@@ -76,9 +78,12 @@ pub fn path_of_binding(view: &State, phone: &Phone<'_>, binding: &Binding) -> Si
     SignallingPath { is_guess, ..path_over(view, &binding.spec.flow) }
 }
 
-/// Another connection for a request whose own has closed. Returns `None` for a request outside a dialog, whose sender
-/// has other targets to try.
+/// Another connection for a request whose own has closed. Outside a dialog, only the CANCEL for a carrier gets
+/// one: the sender of any other request has other targets to try.
 pub fn other_flow(ctx: &NodeContext<'_>, closed: &Flow, request: &Message) -> Option<Flow> {
+    if request.is_request() && *request.method() == Method::Cancel {
+        return to_same_carrier_host(ctx, closed);
+    }
     other_flow_or(ctx, closed, request, |tenant, phone| connect_again(ctx, tenant, phone))
 }
 
@@ -98,6 +103,16 @@ pub(crate) fn flow_for_response(ctx: &NodeContext<'_>, former: &Flow, response: 
     other_paths(ctx, tenant, &phone, connect)
         .map(|path| path.flow)
         .find(|flow| flow.transport == former.transport)
+}
+
+/// A new connection to the carrier's host whose connection has closed, if a trunk names that host as a proxy.
+pub(crate) fn to_same_carrier_host(ctx: &NodeContext<'_>, closed: &Flow) -> Option<Flow> {
+    let is_proxy = |trunk: &Trunk| {
+        trunks::hops(ctx, trunk)
+            .iter()
+            .any(|(_, hop)| hop.transport == closed.transport && hop.address.ip() == closed.remote.ip())
+    };
+    closed.is_connection().then(|| trunks::reconnect(ctx, is_proxy, closed, None)).flatten()
 }
 
 fn connect_again(ctx: &NodeContext<'_>, tenant: Option<TenantId>, phone: &Phone<'_>) -> Option<Flow> {

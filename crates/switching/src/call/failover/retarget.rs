@@ -219,7 +219,7 @@ impl Legs {
         self.bridged_legs().all(|leg| if leg.id == id { is_final(leg) } else { leg.refresh.has_moved() })
     }
 
-    /// The cause with which the call ends. What follows from a carrier's refusal of its takeover is named after that.
+    /// The cause with which the call ends. An end that follows from a carrier's refusal of the takeover has that cause.
     pub(in crate::call) fn blame_refused_takeover(&mut self, cause: Cause) -> Cause {
         let follows = matches!(
             cause,
@@ -302,7 +302,11 @@ impl Call {
             _ if self.legs.has_lost_audio_to_refusal(id) => self.finish(now, Cause::TakeoverRefused),
             _ => {
                 let after_s = message.header(Header::RetryAfter).and_then(|text| text.trim().parse().ok());
-                self.legs.leg_mut(id).into_iter().for_each(|leg| leg.retry_refresh(now, after_s));
+                let Some(leg) = self.legs.leg_mut(id) else { return };
+                leg.retry_refresh(now, after_s);
+                // The peer may still wait for an ACK that was lost with a node (RFC 3261 section 14.2).
+                let ack = leg.acks.last_sent().filter(|_| status == 500);
+                self.legs.send_once(id, ack);
             }
         }
     }
@@ -335,8 +339,15 @@ impl Call {
             self.offers.end_exchange(id);
         }
         leg.path.replace(paths);
+        // The lost node may have received the 200 to our re-INVITE. Without its ACK, Asterisk refuses the next one.
+        let pending = leg.refresh.sent_cseq().or_else(|| self.offers.pending_reinvite_cseq(id));
+        let ack = pending.filter(|_| leg.acks.owed().is_none()).and_then(|cseq| {
+            leg.acks.note_sent(cseq, leg.ack(cseq, None));
+            leg.acks.sent_for(cseq)
+        });
         leg.refresh.on_flow_lost(now, ago_ms);
         self.legs.send_once(id, answer);
+        self.legs.send_once(id, ack);
         self.fail_pending_requests(now, id);
         self.offers.send_due_refreshes(&mut self.legs, now);
     }

@@ -170,6 +170,9 @@ impl Call {
 
     /// Stops the targets that ring. A callee who has answered keeps the time to confirm.
     pub(in crate::call) fn on_ring_timeout(&mut self, now: Now) {
+        if !self.flow.is_running() && self.dialling.wait_for_early_media(&mut self.legs, now) {
+            return;
+        }
         let deadlines = self.legs.callees.iter().filter_map(Leg::confirmation_deadline_ms);
         let Some(until_ms) = deadlines.max().filter(|until_ms| *until_ms > now.steady_ms) else {
             return self.on_dial_failed(now, Cause::NoAnswer);

@@ -90,7 +90,8 @@ impl MediaPlanner<'_> {
         let (near, far) = (self.legs.caller.media.end, callee.media.end);
         plan.ends.push(EndPlan { payloads: callee.payloads(), ..callee.end_plan() });
         if self.legs.caller.has_own_codec() && callee.has_own_codec() {
-            plan.play(ProcessorPlan::Filler { from: far, to: near, clip: ringback, resumes: false });
+            let resumes = callee.invite.wants_local_ringback();
+            plan.play(ProcessorPlan::Filler { from: far, to: near, clip: ringback, resumes });
             plan.processors.push(ProcessorPlan::Transcoder { from: near, to: far });
         } else {
             plan.processors.retain(|processor| processor.plays_to() != Some(near));

@@ -4,6 +4,7 @@
 use tandem_callflow::{Event, Hold, Span};
 use tandem_media::plan::{EndId, ProcessorPlan};
 use tandem_sip::sdp::Direction;
+use tandem_state::{Cause, TenantId};
 
 use super::position::FlowPosition;
 use crate::call::signalling::session_timer::MIN_SE_S;
@@ -34,6 +35,7 @@ pub enum TestInput {
     Hold(bool),
     /// Asks the carrier for the shortest session interval.
     ShortenSession,
+    HangUp,
 }
 
 impl TestSide {
@@ -70,6 +72,10 @@ impl FlowPosition {
 
 impl TestInput {
     pub(in crate::call) fn carry_out(self, call: &mut Call, now: Now) {
+        if self == TestInput::HangUp && call.legs.info.tenant == TenantId::PROVIDER {
+            let cause = if call.legs.is_answered() { Cause::NormalClearing } else { Cause::Cancelled };
+            return call.finish(now, cause);
+        }
         let Some(side) = call.flow.position().and_then(FlowPosition::test_side) else { return };
         let Call { legs, offers, flow, .. } = call;
         let id = legs.caller.id;
@@ -83,7 +89,7 @@ impl TestInput {
                 return call.run_step(now, Event::Started);
             }
             _ if !legs.is_in_flow() => return,
-            TestInput::Answer => {}
+            TestInput::Answer | TestInput::HangUp => {}
             TestInput::Dtmf(digits) => legs.send_dtmf(id, &digits),
             TestInput::Hold(is_on) => {
                 legs.caller.set_local_direction(if is_on {

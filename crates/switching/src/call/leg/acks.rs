@@ -128,6 +128,10 @@ impl Acks {
         self.sent = ack.map(|ack| (cseq, ack)).or(self.sent.take());
     }
 
+    pub(in crate::call) fn last_sent(&self) -> Option<Message> {
+        self.sent.as_ref().map(|(_, ack)| ack.clone())
+    }
+
     pub(in crate::call) fn sent_for(&self, cseq: u32) -> Option<Message> {
         self.sent.as_ref().filter(|(acked, _)| *acked == cseq).map(|(_, ack)| ack.clone())
     }

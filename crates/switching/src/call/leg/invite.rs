@@ -4,7 +4,7 @@ use tandem_sip::build::cancel_for;
 use tandem_sip::message::Message;
 use tandem_state::Cause;
 
-use crate::call::signalling::messages::reason;
+use crate::call::signalling::messages::{reason, sdp_body};
 use crate::machine::Now;
 use crate::refusal;
 
@@ -25,6 +25,10 @@ pub(in crate::call) struct OwnInvite {
     is_ringing: bool,
     /// One of those was a 180, so the callee's phone has rung.
     has_alerted: bool,
+    /// The last of them was a 180 without SDP, which leaves the ringback to us (RFC 3960 section 3.2).
+    wants_local_ringback: bool,
+    /// Any of them was such a 180.
+    has_rung_without_media: bool,
     /// The last `RSeq` for which we sent a PRACK, by the To tag of each fork.
     last_rseqs: Vec<(String, u32)>,
     /// The To tags of other forks that also answered and were sent BYE.
@@ -41,7 +45,8 @@ impl OwnInvite {
     /// leg's first.
     pub(in crate::call) fn begin(&mut self, now: Now, invite: Message) -> bool {
         self.start_timer(now);
-        (self.is_ringing, self.has_alerted) = (false, false);
+        (self.is_ringing, self.has_alerted, self.wants_local_ringback) = (false, false, false);
+        self.has_rung_without_media = false;
         self.last_rseqs.clear();
         self.message.replace(invite).is_none()
     }
@@ -89,6 +94,16 @@ impl OwnInvite {
     pub(in crate::call) fn note_provisional(&mut self, response: &Message) {
         self.is_ringing |= response.status() > Some(100);
         self.has_alerted |= response.status() == Some(180);
+        self.wants_local_ringback = response.status() == Some(180) && sdp_body(response).is_none();
+        self.has_rung_without_media |= self.wants_local_ringback;
+    }
+
+    pub(in crate::call) fn has_rung_without_media(&self) -> bool {
+        self.has_rung_without_media
+    }
+
+    pub(in crate::call) fn wants_local_ringback(&self) -> bool {
+        self.wants_local_ringback
     }
 
     /// The cause of a failure with which the callee, and not the carrier, has ended a call that was ringing. Another

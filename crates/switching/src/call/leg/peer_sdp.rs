@@ -7,6 +7,9 @@ use tandem_sip::sdp::Sdp;
 use crate::call::media::SdpText;
 use crate::call::signalling::messages::sdp_body;
 
+/// The forks whose early SDP is kept beside the current one.
+const FORKS_MAX: usize = 8;
+
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct PeerSdp {
     current: Option<SdpText>,
@@ -14,6 +17,9 @@ pub(in crate::call) struct PeerSdp {
     first_offer: Option<SdpText>,
     /// The answer that an UPDATE in the early dialog has replaced.
     superseded_answer: Option<SdpText>,
+    /// The tag of the early dialog that `current` belongs to, and the SDP of each other fork.
+    fork: String,
+    other_forks: Vec<(String, SdpText)>,
     /// The peer has put the call on hold (RFC 3264 section 8.4).
     holds: bool,
 }
@@ -56,9 +62,26 @@ impl PeerSdp {
     /// The same for a response to the initial INVITE, which may repeat the first answer even after an UPDATE (RFC 6337
     /// section 3.1). Returns the valid SDP, if the response has any.
     pub(in crate::call) fn receive_response(&mut self, response: &Message) -> Option<SdpText> {
-        let sdp = sdp_body(response)?;
+        let sdp = sdp_body(response);
+        if sdp.is_some() || response.status() >= Some(200) {
+            self.turn_to_fork(response.to().tag().unwrap_or_default());
+        }
+        let sdp = sdp?;
         self.receive(Some(sdp).filter(|sdp| self.superseded_answer.as_ref() != Some(sdp)));
         self.current()
+    }
+
+    /// Makes the SDP of this early dialog the current one, if it has sent any. Its 2xx need not repeat that.
+    pub(in crate::call) fn turn_to_fork(&mut self, tag: &str) {
+        if self.fork == tag {
+            return;
+        }
+        let own = self.other_forks.extract_if(.., |(known, _)| known == tag).next();
+        let former = (std::mem::replace(&mut self.fork, tag.to_owned()), self.current());
+        if let ((tag, Some(sdp)), true) = (former, self.other_forks.len() < FORKS_MAX) {
+            self.other_forks.push((tag, sdp));
+        }
+        self.receive(own.map(|(_, sdp)| sdp));
     }
 
     /// Takes the offer of an UPDATE in the early dialog.

@@ -77,6 +77,11 @@ impl Refresh {
         self.stage == Stage::Sent { cseq }
     }
 
+    /// The CSeq number of the one that awaits its final response.
+    pub(in crate::call) fn sent_cseq(&self) -> Option<u32> {
+        if let Stage::Sent { cseq } = self.stage { Some(cseq) } else { None }
+    }
+
     pub(in crate::call) fn due_at_ms(&self) -> Option<u64> {
         if let Stage::Due { at_ms } = self.stage { Some(at_ms) } else { None }
     }

@@ -6,6 +6,7 @@ use tandem_media::plan::{OutgoingDtmf, PayloadType};
 use tandem_sip::method::Method;
 use tandem_state::LegId;
 
+use super::double_keys::DoubleKeys;
 use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
 use crate::call::{Monitoring, Phase};
@@ -24,6 +25,7 @@ pub(in crate::call) struct GeneratedDtmf {
     sends_info: bool,
     /// The CSeq and digit of each INFO that Tandem generated and the peer has not answered.
     pending_infos: Vec<(u32, char)>,
+    pub(super) double_keys: DoubleKeys,
 }
 
 impl Leg {
@@ -31,7 +33,7 @@ impl Leg {
         self.generated_dtmf.takes_tones = takes_tones;
     }
 
-    fn event_payloads(&self) -> Vec<PayloadType> {
+    pub(super) fn event_payloads(&self) -> Vec<PayloadType> {
         self.payloads().into_iter().filter(|payload| payload.codec.is_event()).collect()
     }
 

@@ -44,7 +44,7 @@ impl Leg {
         match keys {
             Some(keys) => EndPlan { srtp: Some(keys), ..plan },
             // Never fall back to plain RTP when SRTP was negotiated.
-            None => EndPlan { may_send: false, may_receive: false, ..plan },
+            None => EndPlan { remote: None, may_send: false, may_receive: false, ..plan },
         }
     }
 
@@ -121,7 +121,9 @@ impl MediaPlanner<'_> {
         let is_bridged = matches!(self.legs.phase, Phase::Bridged { .. });
         for end in plan.ends.iter_mut().filter(|_| is_bridged) {
             let leg = if end.end == callee.media.end { callee } else { &self.legs.caller };
-            end.dtmf_payload_type = leg.may_use_feature_codes().then(|| leg.dtmf_payload_type()).flatten();
+            // A trunk may send each key by INFO too, which only the report of its event shows.
+            let is_reported = leg.may_use_feature_codes() || leg.is_trunk();
+            end.dtmf_payload_type = is_reported.then(|| leg.dtmf_payload_type()).flatten();
             end.withholds_codes = leg.may_use_feature_codes();
             end.keepalive = leg.keepalive().filter(|_| end.may_receive);
         }
@@ -158,6 +160,16 @@ impl MediaPlanner<'_> {
             } else if waits.has_own_codec() {
                 plan.play(ProcessorPlan::Filler { from, to, clip: Some(music_on_hold()), resumes: true });
             }
+        }
+        // A caller that has an SDP answer makes no ringback of its own, and the callee may send none.
+        if matches!(self.legs.phase, Phase::Dialling { .. })
+            && callee.invite.has_rung_without_media()
+            && [&self.legs.caller, callee].into_iter().all(Leg::has_own_codec)
+        {
+            self.set_payloads(&mut plan, callee);
+            let (from, to, resumes) =
+                (callee.media.end, self.legs.caller.media.end, callee.invite.wants_local_ringback());
+            plan.play(ProcessorPlan::Filler { from, to, clip: Some(super::ringback()), resumes });
         }
         if let Some(monitoring) = self.monitoring.as_ref().filter(|_| is_bridged) {
             self.set_payloads(&mut plan, callee);

@@ -74,7 +74,8 @@ impl Legs {
         };
         self.leg_mut(id).into_iter().for_each(|leg| leg.media.remote.receive(Some(answer.clone())));
         let offerer = self.leg_mut(peer).filter(|leg| !leg.got_offer_in_place_of_none());
-        let is_transcoded = offerer.as_ref().is_some_and(|leg| leg.lacks_codec_of(&answer));
+        // A peer that has had Tandem's own SDP has settled its codec.
+        let is_transcoded = offerer.as_ref().is_none_or(|leg| leg.lacks_codec_of(&answer));
         let local = offerer.and_then(|leg| match is_transcoded {
             true => leg.own_sdp(Preference::Theirs),
             false => leg.relay_answer(&answer),

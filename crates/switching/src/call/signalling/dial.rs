@@ -38,14 +38,24 @@ pub(in crate::call) struct Dialling {
     /// The callee whose early media is relayed to the caller.
     early_media_leg: Option<LegId>,
     early_audio: early_media::EarlyAudio,
+    /// A carrier's early media has outlasted the usual ring time.
+    is_ring_time_extended: bool,
     /// Set when Tandem originates the call. The first leg to answer becomes the caller and enters this call flow.
     originate_to: Option<FlowPosition>,
 }
 
 impl Dialling {
     pub(in crate::call) fn new(max_forwards: u8, originate_to: Option<FlowPosition>) -> Dialling {
-        let (early_media_leg, early_audio) = Default::default();
-        Dialling { best_cause: Cause::Unreachable, max_forwards, early_media_leg, early_audio, originate_to }
+        let (early_media_leg, early_audio, is_ring_time_extended) = Default::default();
+        let best_cause = Cause::Unreachable;
+        Dialling {
+            best_cause,
+            max_forwards,
+            early_media_leg,
+            early_audio,
+            is_ring_time_extended,
+            originate_to,
+        }
     }
 
     /// Forgets the targets of the previous step.
@@ -178,7 +188,9 @@ impl Dialling {
             Phase::Dialling { ring_until_ms, .. } => ring_until_ms.saturating_sub(now.steady_ms),
             _ => 0,
         };
-        let expires_s = u32::try_from(legs.ring_ms().max(left_ms).div_ceil(1_000)).unwrap_or(u32::MAX);
+        let is_trunk = legs.callees.get(index).is_some_and(Leg::is_trunk);
+        let ring_ms = if is_trunk { legs.early_media_ring_ms() } else { legs.ring_ms() };
+        let expires_s = u32::try_from(ring_ms.max(left_ms).div_ceil(1_000)).unwrap_or(u32::MAX);
         if let Some((offer, id)) = offer.as_deref().zip(legs.callees.get(index).map(|leg| leg.id)) {
             legs.assign_extra_streams(legs.caller.id, offer);
             legs.assign_extra_streams(id, offer);
@@ -339,6 +351,10 @@ impl Dialling {
             message.status().map_or(100, |status| if is_screened { status.min(180) } else { status });
         if status > 100 && self.start_ringing(legs, now) {
             let sdp = self.relay_early_media(legs, now, id, message);
+            // A caller without an offer cannot get the early media, and would hear nothing.
+            let is_unheard =
+                !legs.caller.media.remote.is_known() && super::messages::sdp_body(message).is_some();
+            let status = if is_unheard { 180 } else { status };
             legs.send_provisional(now, status, sdp);
         }
     }

@@ -7,6 +7,7 @@ use tandem_state::{Cause, Flow, LegId};
 
 use crate::call::Call;
 use crate::call::leg::{Leg, Origin, Stage};
+use crate::call::media::SdpText;
 use crate::call::signalling::carrier_rejection::CarrierRejection;
 use crate::call::signalling::session_timer;
 use crate::machine::Now;
@@ -135,7 +136,10 @@ impl Call {
                 self.resume_deferred_offer(now);
             }
             Method::Invite | Method::Update => {
-                self.offers.on_response(&mut self.legs, now, id, cseq, &message)
+                match self.offers.take_refused_codec_change(&mut self.legs, id, &message) {
+                    Some((from, key, request)) => self.answer_offer_locally(now, from, key, &request),
+                    None => self.offers.on_response(&mut self.legs, now, id, cseq, &message),
+                }
             }
             Method::Info => self.info_relay.on_response(&mut self.legs, id, cseq, &message),
             Method::Options => self.legs.on_ping_response(now, id, &message),
@@ -229,7 +233,7 @@ impl Call {
         }
         let is_confirming = self.legs.find_leg(id).is_some_and(|leg| leg.awaits_confirmation());
         if (id == self.legs.caller.id && self.legs.is_in_flow())
-            || self.legs.is_transcoded()
+            || (self.legs.is_transcoded() && !sdp_body.as_ref().is_some_and(SdpText::is_fax))
             || is_confirming
             || (self.transfers.is_transferor(id) && self.legs.is_in_flow())
         {

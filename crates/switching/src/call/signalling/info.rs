@@ -79,6 +79,9 @@ impl InfoRelay {
 
 impl Call {
     pub(in crate::call) fn relay_info(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
+        if digit(&message).is_some_and(|digit| self.legs.is_second_key_by_info(now, id, digit)) {
+            return self.legs.respond_without_body(id, key, &message, 200, None);
+        }
         let is_match = self.legs.leg_mut(id).is_some_and(|leg| leg.awaits_confirmation());
         if is_match || (id == self.legs.caller.id && self.legs.is_in_flow()) {
             self.legs.respond_without_body(id, key, &message, 200, None);

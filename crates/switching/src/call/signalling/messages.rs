@@ -199,9 +199,11 @@ impl Leg {
     }
 
     /// Builds a PRACK (RFC 3262).
-    pub(in crate::call) fn prack(&mut self, acknowledges: &str) -> Option<Message> {
+    pub(in crate::call) fn prack(&mut self, acknowledges: &str, answer: Option<&str>) -> Option<Message> {
         let request = self.authorized_request(Method::Prack);
-        request.header(Header::RAck, acknowledges).header(Header::UserAgent, PRODUCT).build().ok()
+        with_sdp(request.header(Header::RAck, acknowledges).header(Header::UserAgent, PRODUCT), answer)
+            .build()
+            .ok()
     }
 
     /// Builds the ACK for a 2xx, which has its own branch.

@@ -5,11 +5,12 @@ use tandem_sip::dialog::Dialog;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
+use tandem_sip::sdp::own::Preference;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, LegId, Reply};
 
 use super::messages;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::{Feature, Leg, Stage};
 use crate::call::legs::Legs;
 use crate::call::media::SdpText;
 use crate::call::{Call, Output};
@@ -75,7 +76,20 @@ impl Leg {
             return None;
         }
         let acknowledges = format!("{number} {} INVITE", message.cseq().number);
-        self.in_fork(early, |leg| leg.prack(&acknowledges))
+        let answer = self.answer_early_offer_of(message);
+        self.in_fork(early, |leg| leg.prack(&acknowledges, answer.as_deref()))
+    }
+
+    /// The answer to an offer in a reliable response, which the PRACK must bring (section 5). The caller has made no
+    /// offer and gives its own answer only in the ACK, so Tandem chooses the codec.
+    fn answer_early_offer_of(&mut self, response: &Message) -> Option<SdpText> {
+        if self.media.local.text().is_some() || self.is_encrypted() {
+            return None;
+        }
+        self.media.remote.receive_response(response)?;
+        let answer = self.own_sdp(Preference::Narrowband)?;
+        self.route.add(Feature::OwnCodecs);
+        Some(answer)
     }
 }
 
@@ -158,12 +172,15 @@ impl Call {
         let Some(provisionals) = provisionals.filter(|provisionals| names(provisionals)) else {
             return self.legs.respond_without_body(id, key, prack, 481, None);
         };
-        // An offer in a PRACK would need an answer in this response (section 5), before any callee can give one.
-        let is_offer = messages::sdp_body(prack).is_some();
         provisionals.pending = None;
         let (next, is_answered) =
             (provisionals.queued.take(), std::mem::take(&mut provisionals.is_2xx_deferred));
-        self.legs.respond_without_body(id, key, prack, if is_offer { 488 } else { 200 }, None);
+        // An offer in a PRACK needs its answer in this response (section 5), as one in an UPDATE does.
+        let offer = messages::sdp_body(prack);
+        if !offer.as_deref().is_some_and(|offer| self.legs.answer_early_update(id, &key, prack, offer)) {
+            self.legs.respond_without_body(id, key, prack, if offer.is_some() { 488 } else { 200 }, None);
+        }
+        self.follow_up(now);
         match next {
             _ if is_answered => self.on_answer_outcome(now, Some(Ok(Reply::Done))),
             Some((status, sdp)) => self.legs.send_provisional(now, status, sdp),

@@ -118,7 +118,7 @@ impl OfferAnswer {
         for id in [id, peer] {
             sdp_body.iter().for_each(|offer| legs.assign_extra_streams(id, offer));
         }
-        let local = sdp_body.as_ref().and_then(|offer| legs.leg_mut(peer)?.relay_sdp(offer));
+        let local = sdp_body.as_ref().and_then(|offer| legs.leg_mut(peer)?.relay_reoffer(offer));
         if sdp_body.is_some() && local.is_none() {
             return legs.respond_without_body(id, key, &message, 488, None);
         }
@@ -346,6 +346,34 @@ impl OfferAnswer {
     /// The exchange that is waiting for this leg's response.
     pub(in crate::call) fn exchange_awaiting(&self, id: LegId) -> Option<Exchange> {
         self.exchange.clone().filter(|exchange| exchange.to == id && exchange.stage == ExchangeStage::Relayed)
+    }
+
+    /// The CSeq number of the relayed re-INVITE with an offer that is waiting for this leg's response.
+    pub(in crate::call) fn pending_reinvite_cseq(&self, id: LegId) -> Option<u32> {
+        let exchange = self.exchange_awaiting(id).filter(|exchange| exchange.method == Method::Invite)?;
+        super::messages::sdp_body(&exchange.request).map(|_| exchange.cseq)
+    }
+
+    /// Ends the exchange if this response refuses a change of codec that Tandem may bridge by transcoding. Returns the
+    /// request, which still needs its response.
+    pub(in crate::call) fn take_refused_codec_change(
+        &mut self,
+        legs: &mut Legs,
+        id: LegId,
+        response: &Message,
+    ) -> Option<(LegId, ServerKey, Message)> {
+        let is_refused = |exchange: &Exchange| {
+            exchange.cseq == response.cseq().number && matches!(response.status(), Some(488 | 606))
+        };
+        let exchange = self.exchange_awaiting(id).filter(is_refused)?;
+        let offer = super::messages::sdp_body(&exchange.request).filter(|offer| !offer.is_fax())?;
+        let current = legs.find_leg(exchange.from)?.negotiated_codec()?;
+        if offer.parsed()?.audio()?.codecs().iter().any(|codec| codec.label() == current) {
+            return None;
+        }
+        let refuser = legs.leg_mut(id)?;
+        refuser.media.local.withdraw(exchange.previous_sdp.clone());
+        if refuser.has_own_codec() { self.take_pending_exchange() } else { None }
     }
 
     /// Restores the previous SDP and relays the other leg's rejection.

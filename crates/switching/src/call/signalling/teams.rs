@@ -37,8 +37,13 @@ impl Leg {
         if self.is_teams() { teams::ALLOW } else { ALLOW }
     }
 
-    /// Teams refuses an INVITE without SDP, so it gets Tandem's offer. The ACK of that INVITE then has no SDP.
+    /// Teams refuses an INVITE without SDP, so it gets Tandem's offer. The ACK of that INVITE then has no SDP,
+    /// and neither has one whose offer Tandem has answered in a PRACK.
     pub(in crate::call) fn got_offer_in_place_of_none(&self) -> bool {
-        self.is_teams() && self.route.has(Feature::OwnCodecs) && self.acks.owed() == Some(self.invite.cseq())
+        let is_answered_in_prack = self.media.local.text().is_some()
+            && self.invite.message().is_some_and(|invite| invite.body().is_empty());
+        (self.is_teams() || is_answered_in_prack)
+            && self.route.has(Feature::OwnCodecs)
+            && self.acks.owed() == Some(self.invite.cseq())
     }
 }

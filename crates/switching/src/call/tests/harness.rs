@@ -489,7 +489,7 @@ impl Harness {
 const FLOW: &str = r#"{"name": "reception", "start": "greet", "steps": {
     "greet": {"menu": {"prompt": "welcome", "tries": 2},
                 "then": {"1": "desk", "2": "bye", "3": "box", "4": "hours", "5": "number",
-                "6": "find", "7": "turns", "8": "slowly", "0": "fax", "timeout": "desk"}},
+                "6": "find", "7": "turns", "8": "slowly", "9": "direct", "0": "fax", "timeout": "desk"}},
     "number": {"collect": {"prompt": "enter-number", "as": "number"}, "then": {"done": "ask"}},
     "ask": {"http": {"url": "https://exams.example", "sends": ["number"], "returns": ["mark"]},
                 "then": {"passed": "read", "failed": "bye"}},

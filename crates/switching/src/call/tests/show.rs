@@ -98,9 +98,15 @@ pub(super) fn plan_in_detail(of: &MediaPlan) -> Vec<String> {
 fn node(node: &ProcessorPlan) -> String {
     match node {
         ProcessorPlan::TestTone { to, sends_hz, .. } => format!(", sends {sends_hz} Hz to {}", to.0),
-        ProcessorPlan::Filler { from, to, clip, .. } => {
+        ProcessorPlan::Filler { from, to, clip, resumes } => {
+            let until = if *resumes { "" } else { " until then" };
             let names = clip.iter().flat_map(|clip| &clip.segments).map(|segment| segment.name.as_str());
-            format!(", passes {} to {} or plays {}", from.0, to.0, names.collect::<Vec<_>>().join(" and "))
+            format!(
+                ", passes {} to {} or plays {}{until}",
+                from.0,
+                to.0,
+                names.collect::<Vec<_>>().join(" and ")
+            )
         }
         ProcessorPlan::Player { clip: Some(clip), .. } => {
             let names: Vec<&str> = clip.segments.iter().map(|source| source.name.as_str()).collect();

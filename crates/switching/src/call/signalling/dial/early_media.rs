@@ -6,7 +6,7 @@ use tandem_state::LegId;
 use super::Dialling;
 use crate::call::Phase;
 use crate::call::features::confirmation::AnswerConfirmation;
-use crate::call::leg::Feature;
+use crate::call::leg::{Feature, Leg};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::machine::Now;
@@ -38,6 +38,17 @@ impl Dialling {
         if self.early_media_leg.take_if(|early| *early == id).is_some() && legs.is_in_flow() {
             legs.request(Due::Media);
         }
+    }
+
+    /// Extends the ring time of a direct call, once, if the caller hears a carrier. Returns whether it does.
+    pub(in crate::call) fn wait_for_early_media(&mut self, legs: &mut Legs, now: Now) -> bool {
+        let is_carrier = self.early_media_leg.and_then(|id| legs.find_leg(id)).is_some_and(Leg::is_trunk);
+        let more_ms = legs.early_media_ring_ms().saturating_sub(legs.ring_ms());
+        let waits = is_carrier && more_ms > 0 && !std::mem::replace(&mut self.is_ring_time_extended, true);
+        if waits {
+            legs.end_ring_time(now.steady_ms.saturating_add(more_ms));
+        }
+        waits
     }
 
     pub(in crate::call) fn is_early_audio_one_way(&self) -> bool {
@@ -75,6 +86,10 @@ impl Dialling {
     ) -> Option<SdpText> {
         let offered = legs.caller.media.remote.is_known();
         let has_responded = self.early_media_leg == Some(id);
+        if has_responded && message.status() == Some(180) {
+            // A 180 after an announcement brings the ringback back.
+            legs.request(Due::Media);
+        }
         let leg = legs.leg_mut(id)?;
         let (former, has_own_codecs) = (leg.media.remote.current(), leg.route.has(Feature::OwnCodecs));
         let sdp = leg.media.remote.receive_response(message)?;
