@@ -16,7 +16,9 @@
 //! Extension numbers are never presented externally. A phone's own `P-Asserted-Identity`, `Diversion` and
 //! `History-Info` headers are ignored.
 
+use tandem_sip::header::Header;
 use tandem_sip::message::Message;
+use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::{Uri, escape_user};
 use tandem_state::calls::Diversion;
 use tandem_state::config::{CallOptions, Crm, Dialect, ForwardedCallerId, FromUser, IdentityHeader, Trunk};
@@ -155,6 +157,15 @@ pub(super) fn without_tenants_name(view: &State, tenant: TenantId, caller: &Part
 
 pub(crate) fn anonymous() -> Identity {
     Identity { name: "Anonymous".to_owned(), uri: "sip:anonymous@anonymous.invalid".to_owned() }
+}
+
+/// The caller in `P-Asserted-Identity`. Of a name and a number (RFC 3325 section 9.1), it is the number.
+pub(crate) fn asserted_caller(invite: &Message) -> Option<NameAddr<'_>> {
+    let is_number = |user: &str| user.trim_start_matches('+').bytes().all(|byte| byte.is_ascii_digit());
+    let all = invite.values(Header::PAssertedIdentity).filter_map(|value| NameAddr::parse(value).ok());
+    all.min_by_key(|one| {
+        !one.parse_uri().ok().and_then(|uri| uri.number()).is_some_and(|user| is_number(&user))
+    })
 }
 
 /// Whether the INVITE requests privacy, with a `Privacy` header or an anonymous `From`.

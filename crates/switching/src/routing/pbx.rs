@@ -1,8 +1,6 @@
 //! SIP trunking for customer PBXs: IP authentication, caller ID screening, DID delivery and channel limits.
 
-use tandem_sip::header::Header;
 use tandem_sip::message::Message;
-use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
 use tandem_state::calls::Diversion;
 use tandem_state::config::{Extension, Kind, Number, NumberTarget, Pbx, Trunk};
@@ -55,7 +53,7 @@ fn asserted_spellings(
     tenant: TenantId,
     invite: &Message,
 ) -> impl Iterator<Item = String> + use<> {
-    let asserted = invite.values(Header::PAssertedIdentity).find_map(|value| NameAddr::parse(value).ok());
+    let asserted = super::caller_id::asserted_caller(invite);
     let uri = asserted.map_or_else(|| invite.from().uri.to_owned(), |value| value.uri.to_owned());
     let number = Uri::parse(&uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
     number.map(|number| spellings(view, tenant, &number)).unwrap_or_default().into_iter()

@@ -3,9 +3,7 @@
 
 use std::sync::Arc;
 
-use tandem_sip::header::Header;
 use tandem_sip::message::Message;
-use tandem_sip::name_addr::NameAddr;
 use tandem_sip::params::Params;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{FromUser, IdentityHeader, StirShaken, Trunk};
@@ -145,7 +143,7 @@ fn received(view: &State, trunk: &Trunk, invite: &Message) -> Option<Arc<Receive
 
 /// The URI from which phones get the caller's number.
 fn caller_uri(invite: &Message) -> &str {
-    let asserted = invite.values(Header::PAssertedIdentity).find_map(|value| NameAddr::parse(value).ok());
+    let asserted = caller_id::asserted_caller(invite);
     asserted.unwrap_or_else(|| invite.from()).uri
 }
 

@@ -4,7 +4,6 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
@@ -191,7 +190,7 @@ pub(crate) fn caller_of(trunk: &Trunk, invite: &Message) -> Party {
     if caller_id::requests_privacy(invite) {
         return Party { number: "anonymous".to_owned(), name: String::new() };
     }
-    let asserted = invite.values(Header::PAssertedIdentity).find_map(|value| NameAddr::parse(value).ok());
+    let asserted = caller_id::asserted_caller(invite);
     let from =
         asserted.filter(|_| trunk.dialect().caller_in == CallerIn::Pai).unwrap_or_else(|| invite.from());
     let number = Uri::parse(from.uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));

@@ -22,8 +22,9 @@ pub(crate) fn next_hop(line: &TrunkLine, known: &Flow, request: &Message) -> Opt
     let uri = match request.routes(Header::Route).next() {
         // The former cluster of a moved tenant takes its requests only at the address that it has sent from.
         Some(_) if flow_behind(&routes).is_some() => return None,
-        Some(route) => route.parse_uri().ok()?,
-        None => Uri::parse(request.request_uri()).ok()?,
+        Some(route) if route.parse_uri().ok()?.is_loose_router() => route.parse_uri().ok()?,
+        // A strict router is in the Request-URI (section 8.1.2).
+        _ => Uri::parse(request.request_uri()).ok()?,
     };
     let remote = SocketAddr::new(uri.ip()?, uri.port.unwrap_or(DEFAULT_PORT));
     let (host, known_host) = (remote.ip(), known.remote.ip());
@@ -83,7 +84,7 @@ mod tests {
             dialog_hosts: hosts,
             ..TrunkLine::empty()
         };
-        let route = if route.is_empty() { String::new() } else { format!("Route: <{route};lr>\r\n") };
+        let route = if route.is_empty() { String::new() } else { format!("Route: <{route}>\r\n") };
         let bye = format!(
             "BYE {contact} SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\n{route}From: <sip:1@h>;tag=1\r\n\
              To: <sip:2@h>;tag=2\r\nCall-ID: 1\r\nCSeq: 2 BYE\r\n\r\n"
@@ -99,8 +100,9 @@ mod tests {
         const PROXY: &str = "192.0.2.1:5060";
         for (hosts, transport, contact, route, expected) in [
             (From, Udp, "sip:gw@192.0.2.7:5080", "", "192.0.2.7:5080"),
-            (From, Udp, "sip:gw@10.0.0.7", "sip:192.0.2.2", "192.0.2.2:5060"),
-            (From, Udp, "sip:gw@192.0.2.7", "sip:sbc.example", PROXY),
+            (From, Udp, "sip:gw@10.0.0.7", "sip:192.0.2.2;lr", "192.0.2.2:5060"),
+            (From, Udp, "sip:strict@192.0.2.2", "sip:gw@192.0.2.7", "192.0.2.2:5060"),
+            (From, Udp, "sip:gw@192.0.2.7", "sip:sbc.example;lr", PROXY),
             (From, Udp, "sip:gw@198.51.100.7", "", PROXY),
             (From, Udp, "sip:gw@192.0.2.7;transport=tcp", "", PROXY),
             (From, Tcp, "sip:gw@192.0.2.7;transport=TCP", "", "192.0.2.7:5060"),

@@ -1,7 +1,8 @@
 //! Follows a carrier's 3xx to another of its gateways (RFC 3261 section 8.1.3.4).
 //!
 //! The call keeps its trunk, credentials and price. So a Contact counts only if its host is the carrier's own and its
-//! number is the one that was dialled: a callee's forward to a premium number must not be billed as a local call.
+//! number is the one that was dialled: a callee's forward to a premium number must not be billed as a local call. A name
+//! without digits, such as that of an announcement, leads to no other number.
 
 use std::cmp::Reverse;
 use std::net::SocketAddr;
@@ -33,10 +34,10 @@ pub(crate) fn redirect_targets(tried: &Target, number: &str, response: &Message)
         number.strip_prefix('+').and_then(|digits| digits.get(COUNTRY_CODE_MAX..)).unwrap_or(number);
     let next_line = Arc::new(TrunkLine { redirects_left: line.redirects_left - 1, ..line.clone() });
     let target = |contact: &NameAddr<'_>| {
-        let uri = contact
-            .parse_uri()
-            .ok()
-            .filter(|uri| uri.number().is_some_and(|user| user.ends_with(significant)))?;
+        let is_same_call =
+            |user: &str| user.ends_with(significant) || !user.contains(|c: char| c.is_ascii_digit());
+        let uri =
+            contact.parse_uri().ok().filter(|uri| uri.number().is_some_and(|user| is_same_call(&user)))?;
         let flow = flow_to(tried, line, &uri)?;
         let contact = contact.uri.split('?').next()?.to_owned();
         let is_new = flow != tried.flow || contact != tried.contact;
@@ -98,6 +99,7 @@ mod tests {
         let contacts = "<sip:07700900123@192.0.2.2>;q=0.5, <sip:+447700900123@192.0.2.3:5070>;q=0.9";
         assert_eq!(followed("", contacts), ["192.0.2.3:5070", "192.0.2.2:5060"]);
         assert!(followed(r#", "follow_redirects": false"#, contacts).is_empty());
+        assert_eq!(followed("", "<sip:not-in-service@192.0.2.1>"), ["192.0.2.1:5060"]);
     }
 
     #[test]

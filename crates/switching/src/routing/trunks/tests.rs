@@ -194,6 +194,8 @@ fn an_inbound_call_goes_to_the_tenant_that_owns_the_did() {
     let asserted = "P-Asserted-Identity: <sip:+33999@c.example>\r\n";
     let to = "sip:+442075866660@192.0.2.1";
     assert_eq!(inbound("203.0.113.9", to, asserted), Some(("world".into(), for_ann("+33999"))));
+    let both = "P-Asserted-Identity: <sip:jsmith@c.example>, <tel:+33999>\r\n";
+    assert_eq!(inbound("203.0.113.9", to, both), Some(("world".into(), for_ann("+33999"))));
     assert_eq!(inbound("203.0.113.9", "sip:+1@192.0.2.1", ""), Some(("world".into(), None)));
     assert_eq!(inbound("198.51.100.1", to, ""), None);
 }
