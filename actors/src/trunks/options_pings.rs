@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 use tandem_callflow::Span;
 use tandem_integrations::Egress;
 use tandem_state::Counterpart;
-use tandem_state::TenantId;
 use tandem_state::config::Trunk;
+use tandem_state::{Flow, TenantId};
 use tandem_switching::endpoint::Input;
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::presence::blf::first_live_node;
@@ -48,10 +48,13 @@ impl TrunkPings {
         act(&mut self.open.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Handles the response to a ping. Any status code shows that the address is reachable.
+    /// Handles the response to a ping. A server that is out of service sends 503; any other status shows that it works.
     pub(crate) fn on_response(&self, dialog: DialogId, status: Option<u16>) {
         if let Some(ping) = self.with(|open| open.remove(&dialog)) {
-            self.client.env.hops.mark_reachable(ping.address);
+            match status {
+                Some(503) => self.client.env.hops.note_missed_ping(ping.address),
+                _ => self.client.env.hops.mark_reachable(ping.address),
+            }
             ping.best_status.fetch_min(status.unwrap_or(NO_RESPONSE), Ordering::Relaxed);
         }
     }
@@ -106,14 +109,16 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
     let unsent = trunks::unavailable_reason(&ctx, trunk)
         .filter(|_| requests.is_empty())
         .map(|why| format!("it {why}"));
+    let flows = requests.iter().map(|(.., flow)| flow.clone()).collect();
     for (dialog, message, flow) in requests {
-        let address = flow.remote;
+        let (address, path) = (flow.remote, flow.clone());
         pings.with(|open| open.insert(dialog, OpenPing { address, best_status: Arc::clone(&best_status) }));
         pings.client.endpoints.send(Input::Request { message, flow, under: lease_epoch });
         let pings = Arc::clone(pings);
         tokio::spawn(async move {
             tokio::time::sleep(PING_TIMEOUT).await;
-            if pings.with(|open| open.remove(&dialog)).is_some() {
+            let is_missed = pings.with(|open| open.remove(&dialog)).is_some();
+            if is_missed && pings.client.node.cluster.view().nodes.is_flow_up(&path) {
                 pings.client.env.hops.note_missed_ping(address);
             }
         });
@@ -125,6 +130,7 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
             trunk.teams.is_some(),
             best_status,
             unsent,
+            flows,
         ));
     }
 }
@@ -137,11 +143,16 @@ async fn report(
     is_teams: bool,
     best_status: Arc<AtomicU16>,
     unsent: Option<String>,
+    flows: Vec<Flow>,
 ) {
     tokio::time::sleep(PING_TIMEOUT).await;
     // If the pings were turned off meanwhile, nothing would ever end the error.
     let view = egress.cluster().view();
     if view.find::<Trunk>(TenantId::PROVIDER, &trunk).is_none_or(|config| config.options_ping.is_none()) {
+        return;
+    }
+    // A ping that was lost with the holder of the trunk's source says nothing about the carrier.
+    if !flows.iter().all(|flow| view.nodes.is_flow_up(flow)) {
         return;
     }
     let error = match best_status.load(Ordering::Relaxed) {
