@@ -175,7 +175,7 @@ pub(crate) enum CallPeerResponse {
     /// The call does not take the order.
     #[n(10, since = 4)]
     ControlRefused(#[n(1)] tandem_state::calls::ControlRefusal),
-    /// What the receiver has seen of a trunk test.
+    /// The receiver's observations of a trunk test.
     #[n(11, since = 7)]
     TrunkTest(#[n(1)] Vec<Sighting>),
 }

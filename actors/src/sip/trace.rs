@@ -62,7 +62,7 @@ pub struct TraceFilter {
     /// The remote address.
     #[n(3)]
     pub host: Option<IpAddr>,
-    /// SIP Call-IDs to include as well.
+    /// SIP Call-IDs to include as well, and the tags of legs.
     #[n(4)]
     pub call_ids: Vec<String>,
 }
@@ -72,7 +72,8 @@ pub struct TraceFilter {
 pub(crate) struct TraceResult {
     #[n(1)]
     messages: Vec<TraceEntry>,
-    /// The Call-IDs of the matching dialogs, for querying the other nodes.
+    /// The Call-IDs of the matching dialogs, for querying the other nodes. A call's owner adds the tags of its legs,
+    /// whose messages may all have passed another node's socket.
     #[n(2)]
     call_ids: Vec<String>,
 }
@@ -191,9 +192,10 @@ impl Trace {
         let mut call_ids: BTreeSet<&str> = filter.call_ids.iter().map(String::as_str).collect();
         let seeds = read.iter().filter(|(passed, _, message)| matches_filter(filter, passed, message));
         call_ids.extend(seeds.map(|(_, _, message)| message.call_id()));
-        let mut legs: BTreeSet<DialogId> = BTreeSet::new();
         let of_call = calls.iter().filter(|(id, _)| filter.call == Some(*id));
-        legs.extend(of_call.flat_map(|(_, dialogs)| dialogs));
+        let own_legs: BTreeSet<DialogId> = of_call.flat_map(|(_, dialogs)| dialogs).copied().collect();
+        let mut legs = own_legs.clone();
+        legs.extend(filter.call_ids.iter().filter_map(|tag| DialogId::of_tag(tag)));
         loop {
             let before = (call_ids.len(), legs.len());
             for (_, _, message) in &read {
@@ -221,7 +223,8 @@ impl Trace {
         });
         let mut messages: Vec<TraceEntry> = shown.collect();
         messages.reverse();
-        TraceResult { messages, call_ids: call_ids.into_iter().map(str::to_owned).collect() }
+        let tags = own_legs.iter().map(DialogId::to_string);
+        TraceResult { messages, call_ids: call_ids.into_iter().map(str::to_owned).chain(tags).collect() }
     }
 }
 
@@ -363,7 +366,13 @@ mod tests {
         assert!(found.messages.iter().all(|message| !message.text.contains("0123")));
         assert!(found.messages[0].text.contains("response=\"***\", nc=1"), "{}", found.messages[0].text);
         let by_call = trace.find(NodeId(1), &TraceFilter { call: Some(CallId(7)), ..TraceFilter::default() });
-        assert_eq!(by_call.call_ids, found.call_ids);
+        assert_eq!(by_call.messages, found.messages);
+        let owner = Trace::default();
+        owner.link_legs(CallId(7), [legs[1]].into());
+        let call_ids =
+            owner.find(NodeId(2), &TraceFilter { call: Some(CallId(7)), ..TraceFilter::default() }).call_ids;
+        let relayed = trace.find(NodeId(1), &TraceFilter { call_ids, ..TraceFilter::default() });
+        assert_eq!(relayed.messages, found.messages, "an owner that has none of the messages finds them");
     }
 
     fn forget(trace: &Trace, until: u64, domain: &str) {
