@@ -99,6 +99,11 @@ impl Totals {
             // A stream has a price, but is no call.
             return Totals { charged, earned, ..Totals::default() };
         }
+        if cdr.tenant == TenantId::PROVIDER {
+            // A trunk test has a cost, but most of its calls are meant to stay unanswered.
+            let carrier_cost = cdr.carrier_cost.as_ref().map_or(0, |cost| cost.amount.0);
+            return Totals { carrier_cost, ..Totals::default() };
+        }
         let used_carrier = cdr.direction == CallDirection::Outbound && !cdr.trunk.is_empty();
         let is_uncosted = used_carrier && cdr.answer.is_some() && cdr.carrier_cost.is_none();
         Totals {

@@ -4,6 +4,7 @@ import { Text } from "@mantine/core";
 import type { Schemas } from "../../api";
 import { t } from "../../i18n";
 import { Section, SimpleTable, StatusBadge, formatNumber } from "../../kit";
+import { PROVIDER } from "../../kit/names";
 import { type Cdr, formatDelay, partyText } from "../display";
 
 interface Stream {
@@ -18,6 +19,8 @@ function streamsOf({ quality, ...cdr }: Cdr): Stream[] {
   const { from_caller, from_callee, caller_packets, callee_packets } = quality;
   const packets = caller_packets + callee_packets;
   if (!from_caller && !from_callee && packets > 0) return [{ source: t("Both parties"), figures: quality, packets }];
+  // A trunk test's call has the carrier as its only party.
+  if (cdr.tenant === PROVIDER) return [{ source: cdr.trunk, figures: from_caller ?? from_callee, packets }];
   return [
     {
       source: t("Caller: {from}", { from: partyText(cdr.from, cdr.from_name) }),
