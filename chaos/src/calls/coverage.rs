@@ -62,6 +62,7 @@ impl Features {
         let traits = [
             ("codecs", setup.codecs(of).is_some()),
             ("srtp", setup.has_srtp(of)),
+            ("habit", of.carrier().is_some_and(|carrier| !setup.habits(carrier).is_empty())),
             ("pbx", of.is_pbx()),
             ("carrier", of.carrier().is_some()),
         ];

@@ -4,6 +4,7 @@
 mod account;
 mod codes;
 mod device;
+mod habits;
 mod label;
 mod line;
 mod sdp;
@@ -218,6 +219,7 @@ impl Devices {
 
     /// A node has died, and its connections have closed. Their phones register at their next node.
     pub fn on_node_lost(&mut self, now_ms: u64, node: SocketAddr) {
+        self.devices.values_mut().for_each(|device| device.wire.habits.on_node_lost(node));
         let is_connected = |device: &&mut Device| {
             device.wire.style.transport != "UDP"
                 && device.nodes.first().copied().map(ipv6_of) == Some(ipv6_of(node))

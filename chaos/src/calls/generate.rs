@@ -70,6 +70,12 @@ impl Generator {
             self.setup.0.extend(settings.into_iter().filter(|_| random.chance(350)));
         }
         self.setup.0.extend(random.chance(400).then_some(Setting::Defaults { tenant: self.focus }));
+        for carrier in [1, 2] {
+            let habits = Habit::KEYWORDS.iter().copied().filter_map(Habit::read);
+            self.setup
+                .0
+                .extend(habits.filter(|_| random.chance(400)).map(|is| Setting::Habit { carrier, is }));
+        }
     }
 
     /// These settings change little that the model sees. Their own random numbers leave a seed's other choices alone.

@@ -68,6 +68,28 @@ lines! {
 }
 
 lines! {
+    /// A habit of a strict carrier. Its trunk has the setting that the habit needs.
+    Habit {
+        /// It admits only the first node's address.
+        "one-source" OneSource,
+        /// Its Contact names its second host, which alone takes in-dialog requests.
+        "gateway" Gateway,
+        /// Its Record-Route names that host.
+        "record-route" RecordRoute,
+        "user-phone" UserPhone,
+        /// It demands [`FROM_DOMAIN`].
+        "own-domain" OwnDomain,
+        /// It demands a DID in P-Asserted-Identity, and presents the number in From.
+        "own-identity" OwnIdentity,
+        "session-timer" SessionTimer,
+        /// It sends 183 with SDP in place of 180, and `Reason` in each BYE.
+        "progress" Progress,
+    }
+}
+
+pub const FROM_DOMAIN: &str = "pbx.example.net";
+
+lines! {
     /// The codecs of a device that has others than PCMA and PCMU.
     Codecs {
         "pcmu" Pcmu,
@@ -123,6 +145,7 @@ lines! {
         "shows-caller" ShowsCaller { carrier: u16 },
         /// The carrier's proxy answers each INVITE with a 302 to its second host.
         "carrier-redirects" CarrierRedirects { carrier: u16 },
+        "habit" Habit { carrier: u16, is: Habit },
         "codecs" Codecs { of: Party, are: Codecs },
         "srtp" Srtp { of: Party },
         "dtmf-info" DtmfInfo { of: Party },
@@ -343,6 +366,14 @@ impl Setup {
             Setting::Limit { tenant, calls } if *tenant == of => Some(*calls),
             _ => None,
         })
+    }
+
+    pub fn habits(&self, of: u16) -> Vec<Habit> {
+        let habits = self.0.iter().filter_map(|setting| match setting {
+            Setting::Habit { carrier, is } if *carrier == of => Some(is.clone()),
+            _ => None,
+        });
+        habits.collect()
     }
 
     pub fn codecs(&self, party: Party) -> Option<Codecs> {

@@ -8,11 +8,12 @@ use tandem_sip::method::Method;
 
 use super::account::{Account, authorization};
 use super::codes::{Codes, Entries};
+use super::habits::Habits;
 use super::line::{ALLOW, Attempt, Intent, Line, Stage, sdp_of};
 use super::sdp::{Abilities, EVENTS, Session};
 use super::wire::{Content, Datagram, Dialog, Style, Wire};
 use super::{Network, ipv6_of, user_of};
-use crate::calls::scenario::{Codecs, Party, Setting, Setup, Target, domain_of, tenant_of};
+use crate::calls::scenario::{Codecs, Habit, Party, Setting, Setup, Target, domain_of, tenant_of};
 use crate::calls::system::{LineState, Refusal};
 
 /// A carrier forwards this many calls of one subscriber at once. That ends a loop which Tandem does not find.
@@ -96,7 +97,10 @@ impl Device {
             transports.into_iter().find(|(setting, _)| has(setting.clone())).map_or("UDP", |(_, name)| name);
         let style = Style { transport, is_odd: setup.has(&Setting::Spelling { of }) };
         let mut nodes = Vec::from_iter(network.nodes.iter().copied().map(in_family));
-        nodes.rotate_left(usize::from(nth) % network.nodes.len().max(1));
+        let habits = Habits::of(of, setup, network);
+        if habits.source().is_none() {
+            nodes.rotate_left(usize::from(nth) % network.nodes.len().max(1));
+        }
         Device {
             party: of,
             address: in_family(network.address_of(of)),
@@ -119,7 +123,7 @@ impl Device {
             has_one_line: setup.has(&Setting::OneLine { of }),
             reflex: reflex.unwrap_or(Reflex::Ring),
             next_port: 10_000 + 1_000 * nth,
-            wire: Wire::new(of.number(), of.to_string(), style),
+            wire: Wire::new(of.number(), of.to_string(), style, habits),
             account: Account::default(),
             lines: Vec::new(),
             refusals: Vec::new(),
@@ -274,9 +278,12 @@ impl Device {
     fn on_invite(&mut self, invite: &Datagram) {
         let (message, tag) = (&invite.message, self.wire.new_id());
         self.errors.extend(super::label::fault(self.party, message));
+        let fault = self.wire.habits.fault_of_invite(invite);
+        self.errors.extend(fault.map(|why| format!("the INVITE for {} {why}", self.party)));
         self.is_invited = true;
         if let Some(second) = self.second_host.filter(|second| *second != invite.to) {
-            let contact = format!("<sip:{}@{second}>", self.party.number());
+            let user = if self.wire.habits.has(&Habit::UserPhone) { ";user=phone" } else { "" };
+            let contact = format!("<sip:{}@{second}{user}>", self.party.number());
             return self.wire.respond(invite, 302, &tag, Content::default().header("Contact", &contact));
         }
         let replaced = message.header(Header::Replaces).and_then(|value| value.split(';').next());
@@ -306,7 +313,11 @@ impl Device {
         };
         let stage = Stage::Ringing(Box::new(invite.clone()), answer.flatten());
         let mut line = Line::new(dialog, stage, session, user_of(message.from().uri).unwrap_or_default());
+        let presented = line.shows.clone();
         line.refresh(message);
+        if self.wire.habits.has(&Habit::OwnIdentity) && presented != "anonymous" {
+            line.shows = presented;
+        }
         match at.flatten().and_then(|at| self.lines.get_mut(at)) {
             Some(former) => {
                 line.answer(&mut self.wire);
@@ -319,7 +330,12 @@ impl Device {
 
     fn react(&mut self, line: &mut Line, invite: &Datagram) {
         match self.reflex {
-            Reflex::Ring => line.respond(&mut self.wire, invite, 180, None),
+            Reflex::Ring => match &line.stage {
+                Stage::Ringing(_, Some(answer)) if self.wire.habits.has(&Habit::Progress) => {
+                    line.respond(&mut self.wire, invite, 183, Some(answer.clone()))
+                }
+                _ => line.respond(&mut self.wire, invite, 180, None),
+            },
             Reflex::Answer => line.answer(&mut self.wire),
             Reflex::Redirect(to) => {
                 self.diversions += 1;
@@ -347,6 +363,11 @@ impl Device {
 
     fn on_request(&mut self, line: &mut Line, request: &Datagram) {
         let (message, wire) = (&request.message, &mut self.wire);
+        // A CANCEL may cross the answer.
+        if matches!(line.stage, Stage::Connected) && message.to().tag().is_some() {
+            let (fault, method) = (wire.habits.fault_in_dialog(request), message.method().as_str());
+            self.errors.extend(fault.map(|why| format!("the {method} for {} {why}", self.party)));
+        }
         match (message.method(), &line.stage) {
             (Method::Ack, _) => {
                 line.is_acknowledged = true;

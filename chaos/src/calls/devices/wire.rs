@@ -9,6 +9,8 @@ use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::status::reason_phrase;
 
+use super::habits::Habits;
+
 const T1_MS: u64 = 500;
 const T2_MS: u64 = 4_000;
 const TIMEOUT_MS: u64 = 64 * T1_MS;
@@ -107,6 +109,7 @@ struct Retransmission {
 pub(super) struct Wire {
     pub(super) now_ms: u64,
     pub(super) style: Style,
+    pub(super) habits: Habits,
     /// The user part of the device's Contact.
     user: String,
     /// Makes the device's IDs differ from those of all others.
@@ -126,11 +129,12 @@ fn key(message: &Message) -> String {
 }
 
 impl Wire {
-    pub(super) fn new(user: String, name: String, style: Style) -> Wire {
+    pub(super) fn new(user: String, name: String, style: Style, habits: Habits) -> Wire {
         let (responses, acks) = Default::default();
         Wire {
             now_ms: 0,
             style,
+            habits,
             user,
             name,
             ids: 0,
@@ -148,6 +152,7 @@ impl Wire {
     }
 
     fn contact(&self, here: SocketAddr) -> String {
+        let here = self.habits.contact_host(here);
         match self.style.transport {
             "UDP" => format!("<sip:{}@{here}>", self.user),
             other => format!("<sip:{}@{here};transport={}>", self.user, other.to_lowercase()),
@@ -170,7 +175,12 @@ impl Wire {
             self.stop_answering(&dialog.call_id);
         }
         dialog.cseq += 1;
-        let request = self.build(dialog, (method, dialog.cseq), content);
+        let is_first = !dialog.remote.contains(";tag=");
+        if is_first {
+            self.habits.note_call_to(dialog.peer);
+        }
+        let content = self.habits.add_to_request(method, is_first, content.clone());
+        let request = self.build(dialog, (method, dialog.cseq), &content);
         self.send_reliably(request.clone());
         request
     }
@@ -192,7 +202,10 @@ impl Wire {
         let header = |name| message.header(name).unwrap_or_default();
         let tag = if message.to().tag().is_some() { String::new() } else { format!(";tag={tag}") };
         let content = match status {
-            101..300 => content.header("Contact", &self.contact(request.to)),
+            101..300 => self
+                .habits
+                .add_to_response(message, status, content)
+                .header("Contact", &self.contact(request.to)),
             _ => content,
         };
         let response = content.after(

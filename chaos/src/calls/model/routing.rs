@@ -1,7 +1,7 @@
 //! How a call reaches its target: forwards, redirects, groups and loops (`docs/reference/call-rules.md`).
 
 use super::history::Hop;
-use super::time::{ORIGINATE_RING_S, PARK_RECALL_S, PARKED_S, RING_S};
+use super::time::{EARLY_MEDIA_RING_S, ORIGINATE_RING_S, PARK_RECALL_S, PARKED_S, RING_S};
 use super::*;
 
 /// One of the ways in which a call looks for somebody to answer it.
@@ -46,9 +46,22 @@ impl Model {
             _ => {
                 call.stage = Stage::Outside(to);
                 self.ring_outside(call, to, Branch::of(call), Confirmation::None);
-                self.await_answer(call, RING_S);
+                let seconds = if self.hears_early_media(call) { EARLY_MEDIA_RING_S } else { RING_S };
+                self.await_answer(call, seconds);
             }
         }
+    }
+
+    /// "A dialled call with a carrier's early media waits 180 s. A forward or a call flow keeps its own ring time."
+    fn hears_early_media(&self, call: &Call) -> bool {
+        let is_dialled = call.history.0.is_empty() && !call.is_answered && call.transfer.is_none();
+        let offers = matches!(call.caller.end, End::Party(of) if !self.setup.has(&Setting::LateOffer { of }));
+        let carriers = call.rings.iter().filter_map(|ring| match ring.leg.end {
+            End::Party(callee) => callee.carrier(),
+            _ => None,
+        });
+        let mut habits = carriers.flat_map(|carrier| self.setup.habits(carrier));
+        is_dialled && offers && habits.any(|habit| habit == Habit::Progress)
     }
 
     fn dial_extension(&mut self, call: &mut Call, number: Number) {

@@ -3,6 +3,7 @@
 use super::*;
 
 pub(super) const RING_S: u64 = 60;
+pub(super) const EARLY_MEDIA_RING_S: u64 = 180;
 pub(super) const CONFIRMATION_S: u64 = 20;
 pub(super) const ORIGINATE_RING_S: u64 = 30;
 pub(super) const PARKED_S: u64 = 120;

@@ -23,13 +23,26 @@ impl Setup {
 
     fn trunk(&self, network: &Network, carrier: u16, prefix: &str) -> Value {
         let [proxy, second] = network.carrier(carrier);
-        json!({
+        let mut trunk = json!({
             "name": format!("carrier-{carrier}"),
             "proxy": format!("sip:{proxy}"),
             "from": [format!("{}/32", proxy.ip()), format!("{}/32", second.ip())],
             "prefixes": [prefix],
             "shows": if self.has(&Setting::ShowsCaller { carrier }) { "caller" } else { "own" },
-        })
+        });
+        for habit in self.habits(carrier).into_iter().filter(|_| network.has_variants) {
+            let settings = match habit {
+                Habit::OneSource => json!({"source": network.nodes.first().map(|node| node.ip())}),
+                Habit::UserPhone => json!({"user_phone": true}),
+                Habit::OwnDomain => json!({"from_domain": FROM_DOMAIN}),
+                Habit::OwnIdentity => json!({"asserts": "own", "caller_in": "from"}),
+                Habit::Gateway | Habit::RecordRoute | Habit::SessionTimer | Habit::Progress => continue,
+            };
+            if let (Some(trunk), Value::Object(settings)) = (trunk.as_object_mut(), settings) {
+                trunk.extend(settings);
+            }
+        }
+        trunk
     }
 
     fn tenant(&self, network: &Network, tenant: Tenant) -> Value {

@@ -27,7 +27,7 @@ pub const OFFICE_FEATURES: &[&str] = &[
 ];
 
 /// The keywords of the settings that only every fourth seed has. None changes what becomes of a call.
-pub const VARIANTS: &[&str] = &["tcp", "tls", "ipv6", "spelling", "defaults"];
+pub const VARIANTS: &[&str] = &["tcp", "tls", "ipv6", "spelling", "defaults", "habit"];
 
 /// The delay of a group's last member.
 pub const MEMBER_DELAY_S: u64 = 8;

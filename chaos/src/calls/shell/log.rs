@@ -104,9 +104,18 @@ impl Simulation {
             apply_version: NEWEST_APPLY_VERSION,
             draining: false,
             drain_reason: String::new(),
-            phone_access: None,
+            phone_access: Some(tandem_state::PhoneAccess {
+                transport: tandem_state::Transport::Udp,
+                sip_port: address_of(node).port(),
+                provisioning_url: None,
+                second_sip_address: None,
+                rtp_addresses: Vec::new(),
+                nat: None,
+                other_ports: Default::default(),
+            }),
         };
-        self.apply(node, incarnation, Command::NodeStarted { node: record }).expect("a node can start");
+        self.apply(node, incarnation, Command::NodeStarted { node: record.clone() })
+            .expect("a node can start");
         let node_epoch = self.state.nodes.records().get(&node).map(|record| record.epoch).unwrap_or_default();
         let (seed, now) = (1_000 * node.0 + incarnation, self.now().cluster);
         let fresh = Node::new(
@@ -119,6 +128,7 @@ impl Simulation {
         self.processes.insert(node, Process { node: fresh, incarnation, epoch: node_epoch });
         if self.state.apply_version < NEWEST_APPLY_VERSION {
             self.commit_now(Command::RaiseApplyVersion { to: NEWEST_APPLY_VERSION });
+            self.commit_now(Command::NodeStarted { node: record });
         }
         self.renew(node);
         self.apply(node, incarnation, Command::ServeSip { node_epoch, addresses: Vec::new() })
