@@ -125,6 +125,8 @@ class Carrier:
             options += ["timers = always", "timers_sess_expires = 90"]
         pjsip = [
             *(f"[{self.name}]", "type = transport", "protocol = udp", f"bind = {self.gateway}:5060"),
+            # Without it, Asterisk's Contact in a dialog becomes the address of the machine's interface.
+            f"external_signaling_address = {self.gateway}",
             *(f"[{self.name}](carrier)", *options),
             *(f"[{self.name}]", "type = identify", f"endpoint = {self.name}", f"match = {','.join(self.servers)}"),
         ]

@@ -56,11 +56,19 @@ class Testbed(Lab):
             await self.cluster.apply(trunks=trunks)
             for carrier in carriers:
                 await until(carrier.holder, f"the trunk {carrier.name} has not registered")
+            await until(lambda: self.knows_registrations(trunks), "the cluster lacks a registration")
             yield
         finally:
             await together(self.cluster.attempt("delete", "trunk", str(trunk["name"])) for trunk in trunks)
+            # A late removal of the binding would reach the next carrier at this address.
+            with suppress(Failure):
+                await until(lambda: not any(carrier.holder() for carrier in carriers), "a binding is left", 3)
             for carrier in carriers:
                 carrier.stop()
+
+    def knows_registrations(self, trunks: Sequence[Settings]) -> bool:
+        states = {trunk["name"]: trunk["registration"] for trunk in self.cluster.items("trunks")}
+        return all(states[trunk["name"]] == "registered" for trunk in trunks)
 
     async def clear(self) -> None:
         """Ends the calls that a failed check has left."""
