@@ -31,7 +31,9 @@ use std::sync::Arc;
 pub(crate) use diagnosis::faults_of_refused_invite;
 pub use failover::late_hangup::Outage;
 pub use failover::takeover::{Takeover, TakeoverLeg, call_of_invite, invite_of, legs_of};
-pub(crate) use failover::takeover::{invite_of_link, is_answer_to_previous_owner, leg_of_pickup};
+pub(crate) use failover::takeover::{
+    hop_of_answered_leg, invite_of_link, is_answer_to_previous_owner, leg_of_pickup,
+};
 pub use features::confirmation::{CALLER_NAME_SOURCE, name_recording_id};
 pub use features::emergency::provisional_cdr;
 pub use features::monitoring::Monitoring;

@@ -230,7 +230,12 @@ fn legs_with_paths(
     record: &state::Call,
     ringing_legs: Vec<&LegRecord>,
 ) -> Vec<LegWithPath<SignallingPath>> {
-    let best = |leg: &LegRecord| signalling_paths(ctx, record.tenant, &phone(leg)).into_iter().next();
+    let best = |leg: &LegRecord| {
+        let path = signalling_paths(ctx, record.tenant, &phone(leg)).into_iter().next()?;
+        let line = trunks::restored_trunk_line(ctx.view, &leg.trunk);
+        let hop = line.and_then(|line| crate::call::hop_of_answered_leg(leg, &line, &path.flow));
+        Some(SignallingPath { flow: hop.unwrap_or(path.flow), ..path })
+    };
     ringing_legs.into_iter().filter_map(|leg| Some((leg.clone(), best(leg)?))).collect()
 }
 

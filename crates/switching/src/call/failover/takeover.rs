@@ -14,7 +14,9 @@ use tandem_sip::name_addr::NameAddr;
 use tandem_sip::transaction::ServerKey;
 use tandem_sip::uri::Uri;
 use tandem_state as state;
-use tandem_state::{Attempt, AttemptEnd, Cause, LegDirection, LegId, LegRecord, NodeEpoch, NodeId, State};
+use tandem_state::{
+    Attempt, AttemptEnd, Cause, Flow, LegDirection, LegId, LegRecord, NodeEpoch, NodeId, State,
+};
 
 use crate::call::attempts::Attempts;
 use crate::call::flow::FlowRunner;
@@ -29,6 +31,7 @@ use crate::features::linked_calls::is_loopback_flow;
 use crate::machine::Now;
 use crate::routing::caller_id;
 use crate::routing::trunks::TrunkLine;
+use crate::routing::trunks::next_hop;
 
 /// The inputs of [`Call::take_over`].
 #[derive(Debug, Clone)]
@@ -398,6 +401,12 @@ fn previous_leg(mut record: LegRecord) -> Option<Leg> {
 /// Rebuilds the INVITE that this link leg has sent with `offer`. The called call limits the ring time itself.
 pub(crate) fn invite_of_link(record: LegRecord, offer: &str) -> Option<Message> {
     previous_leg(record)?.invite(Some(offer), 3_600, 70)
+}
+
+/// The next hop of the BYE for a carrier's leg that has answered, if its route set leads away from the `known` flow.
+pub(crate) fn hop_of_answered_leg(record: &LegRecord, line: &TrunkLine, known: &Flow) -> Option<Flow> {
+    let request = previous_leg(Some(record).filter(|leg| is_answered(leg))?.clone())?.ack(0, None)?;
+    next_hop(line, known, &request)
 }
 
 /// The `host:port` of a local Contact.
