@@ -1,9 +1,5 @@
 //! Some phones and carriers send each key twice: in their media, and by INFO. Such a key counts once.
 
-use tandem_media::plan::EndId;
-use tandem_state::LegId;
-
-use crate::call::legs::Legs;
 use crate::machine::Now;
 
 /// The longest time between a key's two copies. An event begins when the key is pressed, and INFO follows its release.
@@ -11,7 +7,7 @@ const PAIR_MS: u64 = 2_000;
 
 /// The keys of one peer.
 #[derive(Debug, Clone, Default)]
-pub(in crate::call) struct DoubleKeys {
+pub(super) struct DoubleKeys {
     /// The last key that has come only once.
     single: Option<Key>,
     has_seen_pair: bool,
@@ -25,6 +21,18 @@ struct Key {
 }
 
 impl DoubleKeys {
+    /// Notes a key in the media. Returns whether INFO has already brought it.
+    pub(super) fn is_second_in_media(&mut self, now: Now, digit: char) -> bool {
+        self.completes_pair(Key { digit, is_info: false, at_ms: now.steady_ms })
+    }
+
+    /// Notes a key by INFO. Returns whether the media brings it too. After the first pair only events count, because
+    /// the relay passes them on by itself.
+    pub(super) fn is_second_by_info(&mut self, now: Now, digit: char, has_events: bool) -> bool {
+        (self.has_seen_pair && has_events)
+            || self.completes_pair(Key { digit, is_info: true, at_ms: now.steady_ms })
+    }
+
     /// Notes a key. Returns whether it is the second copy of the last one.
     fn completes_pair(&mut self, key: Key) -> bool {
         let is_pair = self.single.is_some_and(|first| {
@@ -35,24 +43,5 @@ impl DoubleKeys {
         self.has_seen_pair |= is_pair;
         self.single = Some(key).filter(|_| !is_pair);
         is_pair
-    }
-}
-
-impl Legs {
-    /// Notes a key in the media of this end. Returns whether INFO has already brought it.
-    pub(in crate::call) fn is_second_key_in_media(&mut self, now: Now, end: EndId, digit: char) -> bool {
-        let leg = self.all_mut().find(|leg| leg.media.end == end && !leg.is_over());
-        let key = Key { digit, is_info: false, at_ms: now.steady_ms };
-        leg.is_some_and(|leg| leg.generated_dtmf.double_keys.completes_pair(key))
-    }
-
-    /// Notes a key by INFO. Returns whether the media brings it too. After the first pair only events count, because
-    /// the relay passes them on by itself.
-    pub(in crate::call) fn is_second_key_by_info(&mut self, now: Now, id: LegId, digit: char) -> bool {
-        let Some(leg) = self.leg_mut(id) else { return false };
-        let has_events = !leg.event_payloads().is_empty();
-        let keys = &mut leg.generated_dtmf.double_keys;
-        (keys.has_seen_pair && has_events)
-            || keys.completes_pair(Key { digit, is_info: true, at_ms: now.steady_ms })
     }
 }

@@ -2,7 +2,7 @@
 //! negotiated them, else SIP INFO, else in-band tones. Events that both legs negotiated alike are relayed as RTP and do
 //! not come here, unless they follow a `*`. Neither do in-band tones, unless only the other leg has events.
 
-use tandem_media::plan::{OutgoingDtmf, PayloadType};
+use tandem_media::plan::{EndId, OutgoingDtmf, PayloadType};
 use tandem_sip::method::Method;
 use tandem_state::LegId;
 
@@ -10,6 +10,7 @@ use super::double_keys::DoubleKeys;
 use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
 use crate::call::{Monitoring, Phase};
+use crate::machine::Now;
 
 /// The digits that a plan repeats, in case that the relay has not seen the plans before it.
 const LATEST_MAX: usize = 32;
@@ -25,7 +26,7 @@ pub(in crate::call) struct GeneratedDtmf {
     sends_info: bool,
     /// The CSeq and digit of each INFO that Tandem generated and the peer has not answered.
     pending_infos: Vec<(u32, char)>,
-    pub(super) double_keys: DoubleKeys,
+    double_keys: DoubleKeys,
 }
 
 impl Leg {
@@ -33,7 +34,7 @@ impl Leg {
         self.generated_dtmf.takes_tones = takes_tones;
     }
 
-    pub(super) fn event_payloads(&self) -> Vec<PayloadType> {
+    fn event_payloads(&self) -> Vec<PayloadType> {
         self.payloads().into_iter().filter(|payload| payload.codec.is_event()).collect()
     }
 
@@ -75,6 +76,17 @@ impl Leg {
 }
 
 impl Legs {
+    pub(in crate::call) fn is_second_key_in_media(&mut self, now: Now, end: EndId, digit: char) -> bool {
+        let leg = self.all_mut().find(|leg| leg.media.end == end && !leg.is_over());
+        leg.is_some_and(|leg| leg.generated_dtmf.double_keys.is_second_in_media(now, digit))
+    }
+
+    pub(in crate::call) fn is_second_key_by_info(&mut self, now: Now, id: LegId, digit: char) -> bool {
+        let Some(leg) = self.leg_mut(id) else { return false };
+        let has_events = !leg.event_payloads().is_empty();
+        leg.generated_dtmf.double_keys.is_second_by_info(now, digit, has_events)
+    }
+
     /// Whether the relay cannot pass on a digit that leg `id` has just sent as an RTP event or as tones.
     pub(in crate::call) fn converts_dtmf_of(&mut self, id: LegId, monitoring: Option<&Monitoring>) -> bool {
         let peer = self.peer_of(id).filter(|_| matches!(self.phase, Phase::Bridged { .. }));
