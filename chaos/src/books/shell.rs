@@ -262,7 +262,8 @@ impl Shell {
         }
         let (seq, name) = (self.state.position + 1, commands::name_of(&command));
         let origin = Origin { node: NODE, incarnation: Incarnation(1), seq, low_water: seq };
-        let proposal = Proposal { origin, principal: Principal::Node(NODE), idempotency: None, command };
+        let proposal =
+            Proposal { origin, principal: Principal::Node(NODE), idempotency: None, command, client: None };
         let batch = Batch { stamp: self.state.clock.stamp_at(self.now), proposals: vec![proposal] };
         let mut applied = self.state.apply_unchecked(seq, &batch);
         self.archive.add(&applied);

@@ -214,7 +214,7 @@ impl<W: Work> World<W> {
         self.seq += 1;
         let seq = if command.is_lease_command() { 0 } else { self.seq };
         let origin = Origin { node: id, incarnation: self.node(id).incarnation, seq, low_water: 0 };
-        Proposal { origin, principal: Principal::Node(id), idempotency: None, command }
+        Proposal { origin, principal: Principal::Node(id), idempotency: None, command, client: None }
     }
 
     fn on_committed(&mut self, id: NodeId, incarnation: Incarnation, attempt: u64) {
@@ -409,7 +409,13 @@ impl<W: Work> World<W> {
 fn genesis(count: u64, more: Vec<Command>) -> Batch {
     let proposal = |node: u64, seq, command| {
         let origin = Origin { node: NodeId(node), incarnation: Incarnation(1), seq, low_water: 0 };
-        Proposal { origin, principal: Principal::Node(NodeId(node)), idempotency: None, command }
+        Proposal {
+            origin,
+            principal: Principal::Node(NodeId(node)),
+            idempotency: None,
+            command,
+            client: None,
+        }
     };
     let started = |node: u64| Command::NodeStarted { node: record(NodeId(node), Incarnation(1)) };
     let mut proposals: Vec<Proposal> = (1..=count).map(|node| proposal(node, 1, started(node))).collect();

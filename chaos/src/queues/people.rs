@@ -116,6 +116,7 @@ impl QueueSimulation {
             principal: Principal::Node(NODE),
             idempotency: None,
             command: command.clone(),
+            client: None,
         };
         let batch = Batch { stamp: ClusterTime(self.now), proposals: vec![proposal] };
         let applied = self.state.apply_unchecked(self.state.position + 1, &batch);

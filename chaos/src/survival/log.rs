@@ -23,7 +23,7 @@ pub(super) struct Log {
 }
 
 pub(super) fn proposal(origin: Origin, command: Command) -> Proposal {
-    Proposal { origin, principal: Principal::Node(origin.node), idempotency: None, command }
+    Proposal { origin, principal: Principal::Node(origin.node), idempotency: None, command, client: None }
 }
 
 impl Log {

@@ -17,7 +17,8 @@ impl Client {
     pub fn propose(&mut self, node: NodeId, incarnation: Incarnation, command: Command) -> u64 {
         self.last_seq += 1;
         let origin = Origin { node, incarnation, seq: self.last_seq, low_water: 0 };
-        let proposal = Proposal { origin, principal: Principal::Node(node), idempotency: None, command };
+        let proposal =
+            Proposal { origin, principal: Principal::Node(node), idempotency: None, command, client: None };
         self.in_flight.insert(self.last_seq, proposal);
         self.last_seq
     }

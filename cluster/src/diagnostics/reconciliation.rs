@@ -437,7 +437,13 @@ mod tests {
         let command =
             Command::Configure { changes: vec![ConfigChange::put("", deck), ConfigChange::tenant(tenant)] };
         let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 1, low_water: 0 };
-        let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
+        let proposal = Proposal {
+            origin,
+            principal: Principal::Node(NodeId(1)),
+            idempotency: None,
+            command,
+            client: None,
+        };
         let mut intact = State::default().at_version(5);
         let applied = intact.apply(1, &Batch { stamp: ClusterTime(1), proposals: vec![proposal] });
         let mut wrong = intact.clone();

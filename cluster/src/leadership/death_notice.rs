@@ -173,7 +173,8 @@ mod tests {
 
     fn apply(state: &mut State, node: NodeId, command: Command) {
         let origin = Origin { node, incarnation: FIRST, seq: state.position + 1, low_water: 0 };
-        let proposal = Proposal { origin, principal: Principal::Node(node), idempotency: None, command };
+        let proposal =
+            Proposal { origin, principal: Principal::Node(node), idempotency: None, command, client: None };
         let batch = Batch { stamp: ClusterTime(1_000), proposals: vec![proposal] };
         let applied = state.apply(state.position + 1, &batch);
         assert!(applied.outcomes[0].is_ok(), "{applied:?}");

@@ -266,7 +266,13 @@ mod tests {
         let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: 0 };
         let (node_epoch, mark) = (NodeEpoch(1), DiskProgress::default());
         let command = Command::Renew { node_epoch, attempt: seq, lease_ms: 1_800, mark };
-        let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
+        let proposal = Proposal {
+            origin,
+            principal: Principal::Node(NodeId(1)),
+            idempotency: None,
+            command,
+            client: None,
+        };
         Submission { proposals: vec![proposal], bytes: 0, reply_to: oneshot::channel().0 }
     }
 

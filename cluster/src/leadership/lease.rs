@@ -252,7 +252,8 @@ impl Node {
         let origin = Origin { node, incarnation, seq: 0, low_water: 0 };
         let mut command = self.with_mark(command);
         version::downgrade(&mut command, self.shared.view.load().apply_version).map_err(|_| no_leader)?;
-        let proposal = Proposal { origin, principal: Principal::Node(node), idempotency: None, command };
+        let proposal =
+            Proposal { origin, principal: Principal::Node(node), idempotency: None, command, client: None };
         if leader == node {
             return tokio::time::timeout(self.timing.disk_wait(), self.submit_lease(proposal))
                 .await

@@ -39,7 +39,7 @@ pub(super) async fn step_after_start(node: &Node) -> Option<Proposal> {
         Some(timestamp) => advance(node, timestamp),
         None => step_to_clocks(node, &TimeReport::of(node, &probes))?,
     };
-    let (seq, _) = node.shared.pending.add(Principal::Node(node.id()), None, command)?;
+    let (seq, _) = node.shared.pending.add((Principal::Node(node.id()), None), None, command)?;
     let proposal = node.shared.pending.proposals(&[seq]).pop();
     node.shared.pending.forget(seq);
     proposal

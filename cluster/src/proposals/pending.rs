@@ -1,6 +1,7 @@
 //! This node's proposals that have no outcome yet.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -31,6 +32,7 @@ struct Table {
 struct Waiting {
     principal: Principal,
     idempotency: Option<IdempotencyKey>,
+    client: Option<IpAddr>,
     command: EncodedCommand,
     reply: oneshot::Sender<Committed>,
     stages: Stages,
@@ -77,7 +79,7 @@ impl Pending {
     /// oldest pending proposal is so far behind that the deduplication window could drop it.
     pub(crate) fn add(
         &self,
-        principal: Principal,
+        (principal, client): (Principal, Option<IpAddr>),
         idempotency: Option<IdempotencyKey>,
         command: impl Into<EncodedCommand>,
     ) -> Option<(u64, oneshot::Receiver<Committed>)> {
@@ -85,6 +87,7 @@ impl Pending {
         let waiting = Box::new(Waiting {
             principal,
             idempotency,
+            client,
             command: command.into(),
             reply,
             stages: Stages::new(Instant::now()),
@@ -112,6 +115,7 @@ impl Pending {
                 principal: waiting.principal.clone(),
                 idempotency: waiting.idempotency.clone(),
                 command: waiting.command.for_sending()?,
+                client: waiting.client,
             })
         };
         let mut proposals = Vec::with_capacity(seqs.len());
@@ -165,7 +169,7 @@ mod tests {
     fn a_resent_proposal_equals_the_first() {
         let pending = Pending::new(NodeId(1), Incarnation(1));
         let command = Command::AdvanceFeed { feed: "billing".into(), next: 7 };
-        let (seq, _outcome) = pending.add(Principal::Node(NodeId(1)), None, command.clone()).unwrap();
+        let (seq, _outcome) = pending.add((Principal::Node(NodeId(1)), None), None, command.clone()).unwrap();
         let first = pending.proposals(&[seq]);
         assert_eq!(first.first().map(|proposal| &proposal.command), Some(&command));
         assert_eq!(pending.proposals(&[seq]), first);

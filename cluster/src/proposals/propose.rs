@@ -19,6 +19,18 @@ use crate::proposals::pending::EncodedCommand;
 use crate::rpc::Method;
 use crate::version::{self, read_message};
 
+tokio::task_local! {
+    static CLIENT: Option<std::net::IpAddr>;
+}
+
+/// Runs `request` so that the audit records of its proposals have this address.
+pub fn for_client<F: Future>(
+    address: Option<std::net::IpAddr>,
+    request: F,
+) -> impl Future<Output = F::Output> {
+    CLIENT.scope(address, request)
+}
+
 /// How long a request waits for a state machine version to become active.
 const VERSION_WAIT: Duration = Duration::from_secs(4);
 const VERSION_POLL: Duration = Duration::from_millis(20);
@@ -77,6 +89,8 @@ impl Node {
         if let Err(refusal) = is_active.and_then(|()| version::downgrade(&mut command, view.apply_version)) {
             return Ok(Committed { position: view.position, outcome: Err(refusal) });
         }
+        let client =
+            CLIENT.try_get().ok().flatten().filter(|_| !tandem_state::archive::legacy::omits_client(&view));
         drop(view);
         let (lane, urgency, call) = (Lane::of(&command), Urgency::of(&command), command.call());
         let command = EncodedCommand::from(command);
@@ -91,7 +105,7 @@ impl Node {
             return Err(ProposeError::Stopped);
         }
         let started = Instant::now();
-        let Some((seq, result)) = self.shared.pending.add(principal, idempotency, command) else {
+        let Some((seq, result)) = self.shared.pending.add((principal, client), idempotency, command) else {
             metrics::counter!("tandem_proposals_refused_total").increment(1);
             return Err(ProposeError::Overloaded);
         };

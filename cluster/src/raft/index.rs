@@ -189,7 +189,8 @@ mod tests {
         let origin = Origin { node, incarnation, seq: 0, low_water: 0 };
         let (node_epoch, mark) = (NodeEpoch(1), DiskProgress::default());
         let command = Command::Renew { node_epoch, attempt: index, lease_ms: 1_800, mark };
-        let proposal = Proposal { origin, principal: Principal::Node(node), idempotency: None, command };
+        let proposal =
+            Proposal { origin, principal: Principal::Node(node), idempotency: None, command, client: None };
         let batch = Batch { stamp: ClusterTime(index), proposals: vec![proposal] };
         Entry { log_id: log_id(index), payload: EntryPayload::Normal(batch.into()) }
     }

@@ -287,6 +287,7 @@ impl OfflineNode {
             principal: Principal::Node(node),
             idempotency: None,
             command: IntegrationAction::NoteRecovery.into(),
+            client: None,
         };
         Batch { stamp: self.state.clock.stamp_at(self.state.time), proposals: vec![proposal] }
     }

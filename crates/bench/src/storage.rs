@@ -164,7 +164,8 @@ fn large_state() -> Result<State, Failed> {
     let mut apply = |command: Command| {
         position += 1;
         let origin = Origin { node: NODE, incarnation: Incarnation(1), seq: position, low_water: position };
-        let proposal = Proposal { origin, principal: Principal::Node(NODE), idempotency: None, command };
+        let proposal =
+            Proposal { origin, principal: Principal::Node(NODE), idempotency: None, command, client: None };
         let batch = Batch { stamp: ClusterTime(position), proposals: vec![proposal] };
         state.apply_unchecked(position, &batch).outcomes.into_iter().collect::<Result<Vec<_>, _>>()
     };

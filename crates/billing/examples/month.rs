@@ -77,7 +77,8 @@ fn open_month(state: &mut State, ledger: &mut MemoryLedger, day: u64) -> Result<
 fn run(state: &mut State, ledger: &mut MemoryLedger, day: u64, command: Command) -> Result<(), Refusal> {
     let seq = state.position + 1;
     let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: seq - 1 };
-    let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
+    let proposal =
+        Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command, client: None };
     let applied =
         state.apply_unchecked(seq, &Batch { stamp: ClusterTime(day * DAY_MS), proposals: vec![proposal] });
     ledger.add(&applied);

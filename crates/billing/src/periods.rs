@@ -77,7 +77,7 @@ mod tests {
         let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 1, low_water: 0 };
         let command = Command::Configure { changes: vec![ConfigChange::tenant(tenant)] };
         let principal = Principal::Node(NodeId(1));
-        let proposals = vec![Proposal { origin, principal, idempotency: None, command }];
+        let proposals = vec![Proposal { origin, principal, idempotency: None, command, client: None }];
         let mut state = State::default();
         state.apply_unchecked(1, &Batch { stamp: ClusterTime(1), proposals });
         state.billing.edit().accounts.insert(TenantId(1), Account::default());

@@ -236,7 +236,8 @@ fn apply_proposal(state: &mut State, proposal: &Proposal, applied: &mut Applied)
         crate::moves::backlog::divert_cdrs(state, &mut step);
     }
     let effects = step.effects;
-    state.publish(&proposal.principal, effects, applied);
+    let client = proposal.client.filter(|_| !crate::archive::legacy::omits_client(state));
+    state.publish((&proposal.principal, client), effects, applied);
     if !is_lease_command {
         state.nodes.cache_outcome(&proposal.origin, stored::form(&state.common, &outcome));
     }

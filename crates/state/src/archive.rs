@@ -2,6 +2,7 @@
 //! The state keeps only each stream's record count and hash chain.
 
 pub(crate) mod audit;
+pub mod legacy;
 pub(crate) mod publish;
 
 use sha2::{Digest, Sha256};
@@ -159,6 +160,9 @@ pub struct AuditRecord {
     /// For a change of the configuration.
     #[n(4, since = 6)]
     pub change: Option<Box<crate::config::history::RecordedChange>>,
+    /// The address of the API's client.
+    #[n(5, since = 7)]
+    pub client: Option<std::net::IpAddr>,
 }
 
 impl StreamHead {

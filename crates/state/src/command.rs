@@ -46,6 +46,9 @@ pub struct Proposal {
     pub idempotency: Option<IdempotencyKey>,
     #[n(4)]
     pub command: Command,
+    /// The address of the API's client, for the audit log.
+    #[n(5, since = 7)]
+    pub client: Option<std::net::IpAddr>,
 }
 
 /// A request ID: proposal number `seq` of one incarnation of one node.

@@ -74,7 +74,7 @@ pub(crate) fn configure(changes: Vec<ConfigChange>) -> Command {
 
 pub(crate) fn propose(node: u64, seq: u64, command: Command) -> Proposal {
     let origin = Origin { node: NodeId(node), incarnation: Incarnation(1), seq, low_water: 0 };
-    Proposal { origin, principal: Principal::Node(NodeId(node)), idempotency: None, command }
+    Proposal { origin, principal: Principal::Node(NodeId(node)), idempotency: None, command, client: None }
 }
 
 pub(crate) fn batch(stamp: u64, proposals: Vec<Proposal>) -> Batch {

@@ -173,7 +173,8 @@ pub(crate) fn apply(state: &mut State, stamp: u64, command: Command) -> Reply {
     let position = state.position + 1;
     let seq = if command.is_lease_command() { 0 } else { position };
     let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: 0 };
-    let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
+    let proposal =
+        Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command, client: None };
     let batch = Batch { stamp: ClusterTime(stamp), proposals: vec![proposal] };
     state.apply(position, &batch).outcomes.remove(0).expect("the command is accepted")
 }

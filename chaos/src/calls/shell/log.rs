@@ -63,7 +63,8 @@ impl Simulation {
         let seq = if command.is_lease_command() { 0 } else { self.proposals };
         let origin = Origin { node, incarnation: Incarnation(incarnation), seq, low_water: seq };
         let idempotency = proposal::idempotency_key(&command);
-        let proposals = vec![Proposal { origin, principal: Principal::Node(node), idempotency, command }];
+        let proposals =
+            vec![Proposal { origin, principal: Principal::Node(node), idempotency, command, client: None }];
         let (batch, position) = (Batch { stamp: self.now().cluster, proposals }, self.state.position + 1);
         // The invariants are checked with each observation.
         let mut applied = Arc::make_mut(&mut self.state).apply_unchecked(position, &batch);

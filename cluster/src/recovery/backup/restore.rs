@@ -221,6 +221,7 @@ fn remove_all_nodes(state: &State, me: NodeId) -> Batch {
         principal: Principal::Node(me),
         idempotency: None,
         command: Command::NodeRemoved { node: *node },
+        client: None,
     };
     Batch {
         stamp: state.clock.stamp_at(state.time),

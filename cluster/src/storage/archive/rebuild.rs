@@ -154,6 +154,7 @@ mod tests {
             principal: Principal::Node(NodeId(1)),
             action: format!("action {seq}"),
             change: None,
+            client: None,
         });
         ArchiveRecord { stream: Stream::Audit, seq, position: seq + 1, payload }
     }

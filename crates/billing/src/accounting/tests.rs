@@ -111,8 +111,13 @@ fn a_journal_continues_after_any_of_its_items() {
 fn commit(state: &mut State, command: Command) {
     let seq = state.position + 1;
     let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: 0 };
-    let proposals =
-        vec![Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command }];
+    let proposals = vec![Proposal {
+        origin,
+        principal: Principal::Node(NodeId(1)),
+        idempotency: None,
+        command,
+        client: None,
+    }];
     state.apply_unchecked(seq, &Batch { stamp: ClusterTime(1), proposals }).outcomes.remove(0).unwrap();
 }
 

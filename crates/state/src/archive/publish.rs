@@ -12,7 +12,7 @@ use crate::tables::State;
 impl State {
     pub(crate) fn publish(
         &mut self,
-        principal: &Principal,
+        (principal, client): (&Principal, Option<std::net::IpAddr>),
         effects: Vec<Publication>,
         applied: &mut Applied,
     ) {
@@ -34,6 +34,7 @@ impl State {
                         principal: principal.clone(),
                         action,
                         change: change.take(),
+                        client,
                     };
                     (Stream::Audit, ArchivePayload::Audit(record))
                 }

@@ -253,7 +253,8 @@ mod tests {
             ("102", "user sue@acme.example at extension acme/101 joins extension *"),
         ] {
             let principal = crate::Principal::Node(NodeId(1));
-            let audit = AuditRecord { at: state.time, principal, action: action.clone(), change: None };
+            let audit =
+                AuditRecord { at: state.time, principal, action: action.clone(), change: None, client: None };
             let payload = ArchivePayload::Audit(audit);
             let mut record = ArchiveRecord { payload, ..applied.archive[0].record.clone() };
             assert!(state.person(acme, number).unwrap().blank(&mut record));

@@ -242,6 +242,7 @@ impl Blanker<'_> {
             && self.person.emails.contains(email)
         {
             self.clear(email);
+            audit.client = None;
         }
         let nouns = std::iter::once("").chain(audit.action.split(' '));
         let shown = |(noun, word)| if self.person.is_named_by(noun, word) { "*" } else { word };

@@ -473,6 +473,7 @@ pub(super) fn proposal() -> impl Strategy<Value = Proposal> {
                     .filter(|_| token)
                     .map(|(key, body)| IdempotencyKey { key: key.to_string(), body_hash: [body; 32] }),
                 command,
+                client: None,
             }
         },
     )

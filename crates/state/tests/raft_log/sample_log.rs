@@ -13,7 +13,7 @@ use tandem_state::*;
 pub(crate) fn node_proposal(id: u64, seq: u64, command: Command) -> Proposal {
     let origin =
         Origin { node: NodeId(id), incarnation: Incarnation(1), seq, low_water: seq.saturating_sub(5) };
-    Proposal { origin, principal: Principal::Node(NodeId(id)), idempotency: None, command }
+    Proposal { origin, principal: Principal::Node(NodeId(id)), idempotency: None, command, client: None }
 }
 
 /// An operator's proposal through node 1, with an idempotency key.

@@ -51,7 +51,7 @@ newtypes! { Incarnation, NodeEpoch, CallEpoch, Revision, ClusterTime, Money }
 structs! {
     ArchiveRecord { stream, seq, position, payload }
     StreamHead { count, chain }
-    AuditRecord { at, principal, action; change }
+    AuditRecord { at, principal, action; change, client }
     Cdr {
         id, interaction, call, attempt, tenant, direction, from, to, start, answer, end, duration_s, billed_s, cost,
         currency, cause, trunk, node, epoch, quality; verification, charge, carriers, carrier_cost,

@@ -37,7 +37,8 @@ fn add_step(node: &mut Replica, n: u64) {
         (EventId { position: node.state.position + 1, index: 0 }, EventKind::LimitHit("calls".into()));
     node.add(ArchivePayload::Event(Box::new(Event { id, at, tenant: Some(tenant), kind })), Stream::Events);
     let author = Principal::Node(NodeId(1));
-    let audit = AuditRecord { at, principal: author.clone(), action: n.to_string(), change: None };
+    let audit =
+        AuditRecord { at, principal: author.clone(), action: n.to_string(), change: None, client: None };
     node.add(ArchivePayload::Audit(audit), Stream::Audit);
     let missed = QueueRecord { tenant, at, agent: "101".into(), entry: QueueEntry::Missed("desk".into()) };
     node.add(ArchivePayload::Queue(Box::new(missed)), Stream::Queues);

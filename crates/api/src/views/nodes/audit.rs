@@ -20,11 +20,16 @@ pub struct AuditView {
     /// Action. A description of the action, without secrets.
     /// Example: `"take a backup"`.
     pub action: String,
+    /// Client address. Where the API request came from, also behind a trusted proxy. `null` for a node's own action.
+    /// Example: `"198.51.100.7"`.
+    #[serde(default)]
+    pub address: Option<String>,
 }
 
 impl AuditView {
     pub(crate) fn of(state: &State, record: &AuditRecord) -> AuditView {
         let principal = principal(state, &record.principal);
-        AuditView { at: rfc3339(record.at), principal, action: record.action.clone() }
+        let address = record.client.map(|address| address.to_string());
+        AuditView { at: rfc3339(record.at), principal, action: record.action.clone(), address }
     }
 }

@@ -64,7 +64,13 @@ impl Provider {
     fn try_at(&mut self, time: ClusterTime, command: Command) -> Outcome {
         let (seq, stamp) = (self.state.position + 1, self.state.clock.stamp_at(time));
         let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: 0 };
-        let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
+        let proposal = Proposal {
+            origin,
+            principal: Principal::Node(NodeId(1)),
+            idempotency: None,
+            command,
+            client: None,
+        };
         let mut applied = self.state.apply(seq, &Batch { stamp, proposals: vec![proposal] });
         self.ledger.add(&applied);
         assert_eq!(self.differences().iter().find(|text| !text.contains("exchange rate")), None);

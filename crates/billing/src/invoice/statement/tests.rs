@@ -29,7 +29,8 @@ fn money(text: &str) -> Money {
 fn run(state: &mut State, stamp: ClusterTime, command: Command) {
     let seq = state.position + 1;
     let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: 0 };
-    let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
+    let proposal =
+        Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command, client: None };
     state.apply(seq, &Batch { stamp, proposals: vec![proposal] }).outcomes.remove(0).unwrap();
 }
 

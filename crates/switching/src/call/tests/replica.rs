@@ -63,6 +63,7 @@ impl Replica {
             principal: Principal::Node(NodeId(1)),
             idempotency: None,
             command,
+            client: None,
         };
         let mut applied =
             self.state.apply(position, &Batch { stamp: ClusterTime(now_ms), proposals: vec![proposal] });

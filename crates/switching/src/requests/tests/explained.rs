@@ -109,8 +109,13 @@ fn created(harness: &mut Harness, call: &crate::requests::NewCall) -> Fate {
     };
     let create = Command::CreateCall { node_epoch: NodeEpoch(1), call: new_call, invite: None };
     let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 9_999, low_water: 0 };
-    let proposal =
-        Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command: create };
+    let proposal = Proposal {
+        origin,
+        principal: Principal::Node(NodeId(1)),
+        idempotency: None,
+        command: create,
+        client: None,
+    };
     let batch = Batch { stamp: ClusterTime(2_000), proposals: vec![proposal] };
     let applied = harness.state.apply_unchecked(harness.state.position + 1, &batch);
     match &applied.outcomes[0] {
