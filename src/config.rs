@@ -71,6 +71,9 @@ pub(crate) struct Config {
     pub(crate) api: SocketAddr,
     /// The host in the API URL, if the API has TLS or listens on all addresses.
     api_host: String,
+    /// The base URL of links, without a trailing slash.
+    pub(crate) public_url: Option<String>,
+    pub(crate) trusted_proxies: Vec<tandem_state::config::Network>,
     /// The public base URL of `/provision`, without a trailing slash.
     pub(crate) provisioning_url: Option<String>,
     /// The node reads the file at its start. Other commands do not need to be able to.
@@ -243,7 +246,12 @@ impl Config {
             expires_max_s,
             api: api.listen,
             api_host,
-            provisioning_url: api.provisioning_url.map(|url| url.0),
+            provisioning_url: api
+                .provisioning_url
+                .map(|url| url.0)
+                .or_else(|| api.public_url.as_ref().map(|url| url.0.clone())),
+            public_url: api.public_url.map(|url| url.0),
+            trusted_proxies: api.trusted_proxies,
             metrics_token_file: api.metrics_token_file.map(|file| folder.join(file)),
             manual: manual::folders(api.manual, folder),
             shares,

@@ -137,6 +137,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let api = api.with_suppliers(Arc::new(suppliers::SupplierApis(egress.http().clone())));
     let api = api.with_importer(Arc::new(importer::ChildImporter));
     let api = api.with_metrics_access(metrics_access).with_turn(turn).with_manual(config.manual.clone());
+    let api = api.with_trusted_proxies(&config.trusted_proxies);
     let https = config.has_https().then_some(certificates.server);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
     let serving = tokio::spawn(async {
@@ -288,6 +289,7 @@ pub(crate) fn node_config(config: &Config) -> NodeConfig {
         advertise: String::new(),
         sip_advertise: config.sip_advertise.clone(),
         api_url: config.api_url(),
+        public_url: config.public_url.clone(),
         phone_access: config.phone_access(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         holds_version: std::env::var("TANDEM_HOLD_VERSION")

@@ -130,8 +130,13 @@ impl Switch {
 
     /// Serves SIP on a WebSocket whose handshake is complete. `read` holds the bytes already received after the
     /// handshake.
-    pub fn serve_websocket(&self, stream: impl Stream, read: Vec<u8>) {
-        self.handles.client.sockets.transport.adopt(stream, read);
+    pub fn serve_websocket(
+        &self,
+        stream: impl Stream,
+        read: Vec<u8>,
+        client: Option<(std::net::IpAddr, bool)>,
+    ) {
+        self.handles.client.sockets.transport.adopt(stream, read, client);
     }
 
     /// A new responder for line tests, which takes its ports from the media engine.

@@ -103,6 +103,11 @@ impl Cluster {
         self.node().id()
     }
 
+    /// The base of the links that this node hands out, unless a brand has its own.
+    pub fn public_url(&self) -> &str {
+        &self.node().public_url
+    }
+
     /// This node's role. `init` creates a full node; a joining node gets its role from the invitation.
     pub fn role(&self) -> Role {
         self.node().identity.role

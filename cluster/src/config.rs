@@ -28,6 +28,8 @@ pub struct NodeConfig {
     pub sip_advertise: String,
     /// The base URL of the node's HTTP API.
     pub api_url: String,
+    /// The base URL of links, if it is not `api_url`.
+    pub public_url: Option<String>,
     /// How provisioned phones reach the node.
     pub phone_access: Option<PhoneAccess>,
     /// The release version.
@@ -50,6 +52,7 @@ impl NodeConfig {
             advertise: String::new(),
             sip_advertise: "127.0.0.1".into(),
             api_url: "http://127.0.0.1:1".into(),
+            public_url: None,
             phone_access: None,
             version: "0.1.0".into(),
             holds_version: false,

@@ -57,6 +57,7 @@ pub(crate) struct Node {
     pub(crate) timing: Timing,
     /// The data directory.
     pub(crate) data: PathBuf,
+    pub(crate) public_url: String,
     pub(crate) shared: Arc<Shared>,
     pub(crate) health: Arc<Health>,
     pub(crate) peers: Arc<Peers>,

@@ -131,8 +131,13 @@ pub(super) struct ApiTable {
     pub(super) listen: SocketAddr,
     /// The host in the API URL, without a port. Type: host name or IP address. Default: see below.
     pub(super) advertise: Option<Host>,
-    /// The base URL at which desk phones reach `/provision`, such as a reverse proxy's. Type: URL.
+    /// The base URL of the links that Tandem hands out, such as a [reverse proxy's](../guide/proxies.md). Type: URL.
     /// Default: the API URL.
+    pub(super) public_url: Option<BaseUrl>,
+    /// The reverse proxies whose `Forwarded` or `X-Forwarded-For` names the client. Type: list of networks.
+    /// Default: `[]`.
+    pub(super) trusted_proxies: Vec<Network>,
+    /// The base URL at which desk phones reach `/provision`. Type: URL. Default: `public_url`.
     pub(super) provisioning_url: Option<BaseUrl>,
     /// A file with the [bearer token](../operations/monitoring.md#a-token-for-metrics) that `/metrics` requires.
     /// Type: path. Default: none.
@@ -322,6 +327,8 @@ impl Default for ApiTable {
         ApiTable {
             listen: local(8080),
             advertise: None,
+            public_url: None,
+            trusted_proxies: Vec::new(),
             provisioning_url: None,
             metrics_token_file: None,
             manual: None,

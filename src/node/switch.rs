@@ -229,10 +229,14 @@ impl tandem_api::Switch for ApiAdapter {
         })
     }
 
-    fn serve_phone(&self, socket: PhoneSocket) {
+    fn serve_phone(&self, socket: PhoneSocket, client: Option<(std::net::IpAddr, bool)>) {
         match (self.running.get(), socket) {
-            (Some(running), PhoneSocket::Plain(stream, read)) => running.serve_websocket(stream, read),
-            (Some(running), PhoneSocket::Secure(stream, read)) => running.serve_websocket(*stream, read),
+            (Some(running), PhoneSocket::Plain(stream, read)) => {
+                running.serve_websocket(stream, read, client)
+            }
+            (Some(running), PhoneSocket::Secure(stream, read)) => {
+                running.serve_websocket(*stream, read, client)
+            }
             (None, _) => {}
         }
     }

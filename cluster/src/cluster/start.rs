@@ -160,6 +160,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         record,
         timing: config.timing,
         data: config.data,
+        public_url: config.public_url.unwrap_or(config.api_url),
         shared: Arc::clone(&shared),
         health,
         peers: Arc::clone(&peers),

@@ -19,6 +19,7 @@ use crate::mailer::Mailer;
 use crate::manual::Manual;
 use crate::password_link::LinkLimits;
 use crate::problem::Problem;
+use crate::proxies::TrustedProxies;
 use crate::routes::migration::imports::Importer;
 use crate::shares::{PoolSizes, Pools};
 use crate::suppliers::{NoSuppliers, Suppliers};
@@ -80,6 +81,7 @@ pub struct Api {
     pub(crate) prometheus: PrometheusHandle,
     pub(crate) metrics_access: crate::MetricsAccess,
     pub(crate) manual: Arc<Manual>,
+    pub(crate) proxies: TrustedProxies,
     pub(crate) turn: Option<Arc<Turn>>,
     pub(crate) limits: Limits,
     pub(crate) streams: Arc<ClientPool<String>>,
@@ -126,6 +128,7 @@ impl Api {
             imports: Arc::new(Semaphore::new(1)),
             metrics_access: Default::default(),
             manual: Arc::default(),
+            proxies: TrustedProxies::default(),
             turn: None,
             prometheus,
             limits,
@@ -136,6 +139,12 @@ impl Api {
     #[must_use]
     pub fn with_manual(self, folders: Vec<std::path::PathBuf>) -> Api {
         Api { manual: Arc::new(Manual(folders)), ..self }
+    }
+
+    /// Believes what the reverse proxies in these networks say about their clients.
+    #[must_use]
+    pub fn with_trusted_proxies(self, networks: &[tandem_state::config::Network]) -> Api {
+        Api { proxies: TrustedProxies::new(networks), ..self }
     }
 
     /// Sets the token for `/metrics`.

@@ -5,8 +5,11 @@
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
+use axum::http::HeaderMap;
 use tandem_fair_slots::{FairSlots, network};
 use tokio::sync::Notify;
+
+use crate::proxies::TrustedProxies;
 
 /// A pool of slots with fair eviction. `P` identifies the client: an IP address or a token ID.
 pub(crate) struct ClientPool<P: Ord + Clone>(Mutex<FairSlots<P, Arc<Notify>>>);
@@ -63,11 +66,15 @@ pub(crate) struct ConnectionPools {
 
 /// A connection's slot. It counts against the source address until the client presents a valid token.
 #[derive(Clone)]
-pub(crate) struct ConnectionSlot(Arc<ConnectionState>);
+pub(crate) struct ConnectionSlot {
+    state: Arc<ConnectionState>,
+    /// The client of the current request, if a trusted proxy has named it.
+    forwarded_for: Option<IpAddr>,
+}
 
 struct ConnectionState {
     pools: ConnectionPools,
-    source: IpAddr,
+    peer: IpAddr,
     unauthenticated_slot: Mutex<Option<ClientSlot<IpAddr>>>,
     authenticated_slot: OnceLock<ClientSlot<String>>,
     /// Notified when the connection is evicted.
@@ -85,28 +92,49 @@ impl ConnectionPools {
     }
 
     pub(crate) fn admit(&self, from: IpAddr) -> ConnectionSlot {
-        let source = network(from);
-        let slot = self.unauthenticated.acquire(source, Arc::default());
-        let (evicted, authenticated_slot) = (Arc::clone(&slot.evicted), OnceLock::new());
-        ConnectionSlot(Arc::new(ConnectionState {
+        let slot = self.unauthenticated.acquire(network(from), Arc::default());
+        let state = Arc::new(ConnectionState {
             pools: self.clone(),
-            source,
+            peer: from.to_canonical(),
+            evicted: Arc::clone(&slot.evicted),
             unauthenticated_slot: Mutex::new(Some(slot)),
-            authenticated_slot,
-            evicted,
-        }))
+            authenticated_slot: OnceLock::new(),
+        });
+        ConnectionSlot { state, forwarded_for: None }
     }
 }
 
 impl ConnectionSlot {
+    /// The slot for one request. A proxy's connection then counts against that request's client.
+    pub(crate) fn for_request(&self, proxies: &TrustedProxies, headers: &HeaderMap) -> ConnectionSlot {
+        let ConnectionState { pools, peer, unauthenticated_slot, evicted, .. } = &*self.state;
+        let forwarded_for = proxies.client(*peer, headers);
+        if let Some(client) = forwarded_for {
+            let mut slot = unauthenticated_slot.lock().unwrap_or_else(PoisonError::into_inner);
+            if slot.take().is_some() {
+                *slot = Some(pools.unauthenticated.acquire(network(client), Arc::clone(evicted)));
+            }
+        }
+        ConnectionSlot { state: Arc::clone(&self.state), forwarded_for }
+    }
+
+    pub(crate) fn forwarded_for(&self) -> Option<IpAddr> {
+        self.forwarded_for
+    }
+
+    /// The client's address.
+    pub(crate) fn address(&self) -> IpAddr {
+        self.forwarded_for.unwrap_or(self.state.peer)
+    }
+
     /// The network of the client's address.
     pub(crate) fn source(&self) -> IpAddr {
-        self.0.source
+        network(self.address())
     }
 
     /// Moves the connection to the authenticated pool, after it has presented a valid token.
     pub(crate) fn authenticate(&self, token: &str) {
-        let ConnectionState { pools, unauthenticated_slot, authenticated_slot, evicted, .. } = &*self.0;
+        let ConnectionState { pools, unauthenticated_slot, authenticated_slot, evicted, .. } = &*self.state;
         authenticated_slot.get_or_init(|| {
             unauthenticated_slot.lock().unwrap_or_else(PoisonError::into_inner).take();
             pools.authenticated.acquire(token.to_owned(), Arc::clone(evicted))
@@ -115,7 +143,7 @@ impl ConnectionSlot {
 
     /// Completes when the connection is evicted.
     pub(crate) async fn evicted(&self) {
-        self.0.evicted.notified().await;
+        self.state.evicted.notified().await;
     }
 }
 

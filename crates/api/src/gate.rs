@@ -39,8 +39,10 @@ pub(crate) async fn admit(
     let (bytes, memory) = body::read(&api, route.body, client, &parts.headers, body).await?;
     let is_text = matches!(route.body, BodyLimit::Text(_));
     let is_large = is_text && bytes.len() > LARGE_JSON;
+    let address = parts.extensions.get::<ConnectionSlot>().map(ConnectionSlot::address);
     let handled =
-        workers::on_behalf_of(client, memory, next.run(Request::from_parts(parts, Body::from(bytes))));
+        tandem_cluster::for_client(address, next.run(Request::from_parts(parts, Body::from(bytes))));
+    let handled = workers::on_behalf_of(client, memory, handled);
     let handled =
         handled.map(move |response| if is_text { field::without_resource(response) } else { response });
     let handled = handled.map(move |response| with_warnings(response, &warnings));

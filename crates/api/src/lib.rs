@@ -38,6 +38,7 @@ mod page;
 mod password_link;
 mod precondition;
 mod problem;
+mod proxies;
 mod query;
 mod recovery_codes;
 mod refusal_text;

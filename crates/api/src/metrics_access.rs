@@ -7,8 +7,8 @@ use subtle::ConstantTimeEq;
 use tandem_state::State;
 use tandem_state::config::UserRole;
 
-use crate::client_network::is_proxied;
 use crate::problem::Problem;
+use crate::proxies::is_proxied;
 use crate::session::{TokenIdentity, bearer};
 use crate::token;
 

@@ -239,13 +239,7 @@ impl PasswordLink {
         let (id, user) = (token.id.clone(), view.find::<User>(owner, &token.user)?);
         let identity = TokenIdentity::of(view, owner, &token);
         let (brand, from) = (identity.brand(view), branded_sender(view, identity.owner));
-        // A reseller chooses its host, which must not get the links of the provider's operators.
-        let branded = branded_url(view, identity.owner)
-            .filter(|_| identity.role != tandem_state::config::UserRole::Operator);
-        let url = format!(
-            "{}/#reset={secret}",
-            branded.unwrap_or(&view.nodes.records().get(&cluster.node_id())?.api_url)
-        );
+        let url = format!("{}/#reset={secret}", console_for(cluster, view, &identity));
         let sender = brand.map_or(PRODUCT, |Brand { name, .. }| name).to_owned();
         let t = Locale::of_recipient(view, owner, &user.email);
         let mut more = String::new();
@@ -320,4 +314,11 @@ pub(crate) fn find<'a>(view: &'a State, secret: &str) -> Option<(TenantId, &'a T
 /// UTF-8 never contains the byte 0xff, so no bearer token has the same hash.
 fn hash(secret: &str) -> [u8; 32] {
     Sha256::new().chain_update([0xff]).chain_update(secret).finalize().into()
+}
+
+/// The base of a link that logs a user in. A reseller chooses its host, which must not get the links of the provider's
+/// operators.
+pub(crate) fn console_for<'a>(cluster: &'a Cluster, view: &'a State, identity: &TokenIdentity) -> &'a str {
+    let is_operator = identity.role == tandem_state::config::UserRole::Operator;
+    branded_url(view, identity.owner).filter(|_| !is_operator).unwrap_or(cluster.public_url())
 }

@@ -60,7 +60,8 @@ fn cors_layer(api: &Api) -> CorsLayer {
     let is_node = move |origin: &HeaderValue, _: &Parts| {
         let (view, origin) = (cluster.view(), origin.as_bytes());
         let mut pages = view.all_of::<tandem_state::config::SignupPage>(tandem_state::TenantId::PROVIDER);
-        view.nodes.records().values().any(|node| origin_of(&node.api_url).as_bytes() == origin)
+        origin_of(cluster.public_url()).as_bytes() == origin
+            || view.nodes.records().values().any(|node| origin_of(&node.api_url).as_bytes() == origin)
             || pages.any(|page| !page.url.is_empty() && page.url.as_bytes() == origin)
             || view
                 .config()

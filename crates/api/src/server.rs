@@ -89,7 +89,7 @@ async fn connection(
     }
 }
 
-/// A request extension that marks HTTPS requests.
+/// A request extension that marks HTTPS requests, also those that a reverse proxy has decrypted.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OverTls;
 
@@ -106,8 +106,13 @@ async fn serve_http(
     router: Router,
     slot: ConnectionSlot,
 ) {
+    let proxies = api.proxies.clone();
     let service = ServiceBuilder::new().map_request(move |mut request: Request<Incoming>| {
-        request.extensions_mut().insert(slot.clone());
+        let slot = slot.for_request(&proxies, request.headers());
+        request.extensions_mut().insert(slot);
+        if crate::proxies::says_https(request.headers()) {
+            request.extensions_mut().insert(OverTls);
+        }
         request
     });
     let service = TowerToHyperService::new(service.service(router));

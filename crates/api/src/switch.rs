@@ -94,7 +94,8 @@ pub trait Switch: Send + Sync {
     fn correct_carrier_cost(&self, _cdr: &mut Cdr, _call: &dyn Fn() -> Vec<Cdr>) {}
 
     /// Hands a phone's WebSocket over to the SIP transport.
-    fn serve_phone(&self, socket: PhoneSocket);
+    /// `client` is what a trusted proxy says: the address of its client, and whether that uses TLS.
+    fn serve_phone(&self, socket: PhoneSocket, client: Option<(IpAddr, bool)>);
 
     /// The responder of line tests. `None` if this node handles no media.
     fn line_responder(&self) -> Option<std::sync::Arc<dyn tandem_media::line_test::Responder>> {
@@ -171,7 +172,7 @@ impl Switch for NoSwitch {
         None
     }
 
-    fn serve_phone(&self, _socket: PhoneSocket) {}
+    fn serve_phone(&self, _socket: PhoneSocket, _client: Option<(IpAddr, bool)>) {}
 
     fn refresh_gauges(&self) {}
 }

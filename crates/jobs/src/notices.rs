@@ -41,8 +41,8 @@ impl Worker for Notices {
     async fn perform(&self, egress: &Egress, work: &Work) -> Result<(), RemoteError> {
         let Work::Mail(id, tenant, topic) = work else { return Ok(()) };
         let (cluster, view) = (egress.cluster(), egress.cluster().view());
-        let node_url = view.nodes.records().get(&cluster.node_id()).map_or("", |node| node.api_url.as_str());
-        let mail = Reader::new(&view, *tenant, node_url).and_then(|reader| compose(&reader, *id, topic));
+        let mail =
+            Reader::new(&view, *tenant, cluster.public_url()).and_then(|reader| compose(&reader, *id, topic));
         let Some(mail) = mail else { return Ok(()) };
         let attachments = attachments(cluster, documents(&view, *tenant, topic)).await?;
         let Err(error) = mail.send_with(egress, &attachments, TIMEOUT).await else { return Ok(()) };

@@ -313,9 +313,10 @@ impl SipTransport {
     }
 
     /// Takes over a WebSocket after its HTTP upgrade ([RFC 7118](https://www.rfc-editor.org/rfc/rfc7118)). `read` holds
-    /// the octets already read past the handshake.
-    pub fn adopt(&self, stream: impl Stream, read: Vec<u8>) {
-        self.shared.connections.adopt(stream, read);
+    /// the octets already read past the handshake. Behind a reverse proxy, `client` has the phone's address and whether
+    /// it uses TLS, which the flow then shows in place of the proxy's.
+    pub fn adopt(&self, stream: impl Stream, read: Vec<u8>, client: Option<(std::net::IpAddr, bool)>) {
+        self.shared.connections.adopt(stream, read, client);
     }
 
     /// Records that a connection's peer has authenticated. Has no effect for UDP.

@@ -340,7 +340,7 @@ async fn each_websocket_message_is_one_sip_message_regardless_of_content_length(
     let listener = TcpListener::bind(HERE).await.expect("a free port");
     let near = TcpStream::connect(listener.local_addr().expect("bound")).await.expect("connected");
     let (far, _) = listener.accept().await.expect("accepted");
-    transport.adopt(far, Vec::new());
+    transport.adopt(far, Vec::new(), None);
     let mut browser = WebSocketStream::from_raw_socket(near, Role::Client, None).await;
     let without_length = "OPTIONS sip:a SIP/2.0\r\n\r\nbody";
     browser.send(Message::text(without_length)).await.expect("sent");

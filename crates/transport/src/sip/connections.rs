@@ -53,8 +53,9 @@ struct Table {
 #[derive(Debug)]
 struct Open {
     path: Path,
-    /// The socket's own address. For an outgoing connection, the path has the listener's port instead.
-    bound: SocketAddr,
+    /// The socket's addresses. The path of an outgoing connection has the listener's port instead, and that of a proxied
+    /// one has the client's host.
+    ends: AddressPair,
     /// Dropped to close the connection after its queued messages.
     queue: Option<Sender<Bytes>>,
     /// Dropped to reset the connection.
@@ -127,11 +128,16 @@ impl Connections {
     }
 
     /// Takes over a WebSocket after its handshake, or drops it if a limit is reached.
-    pub(super) fn adopt(&self, stream: impl Stream, read: Vec<u8>) {
-        let transport = if stream.is_secure() { Transport::Wss } else { Transport::Ws };
-        let (local, remote) = (stream.tcp().local_addr(), stream.tcp().peer_addr());
-        let (Ok(local), Ok(remote)) = (local.map(unmapped), remote.map(unmapped)) else { return };
+    pub(super) fn adopt(&self, stream: impl Stream, read: Vec<u8>, client: Option<(IpAddr, bool)>) {
+        let (local, peer) = (stream.tcp().local_addr(), stream.tcp().peer_addr());
+        let (Ok(local), Ok(peer)) = (local.map(unmapped), peer.map(unmapped)) else { return };
+        let (host, is_secure) = client.unwrap_or((peer.ip(), stream.is_secure()));
+        let transport = if is_secure { Transport::Wss } else { Transport::Ws };
+        let remote = SocketAddr::new(host, peer.port());
         let Some(connection) = self.register_incoming(transport, local, remote) else { return };
+        if let Some(open) = self.table().open.get_mut(&connection.path().connection) {
+            open.ends = (local, peer);
+        }
         self.inner.runtime.spawn(connection.run_websocket(stream, read, self.clone()));
     }
 
@@ -186,7 +192,7 @@ impl Connections {
         let path = connection.path();
         if let Some(open) = self.table().open.get_mut(&path.connection) {
             open.name.clone_from(&name);
-            open.bound = bound;
+            open.ends = (bound, remote);
         }
         self.inner.runtime.spawn(connection.open(socket, name, self.clone()));
         Ok(path)
@@ -214,7 +220,7 @@ impl Connections {
     /// Resets the connections with these address pairs and returns their number.
     pub(super) fn reset(&self, ends: &HashSet<AddressPair>) -> usize {
         let mut table = self.table();
-        let held = table.open.values_mut().filter(|open| ends.contains(&(open.bound, open.path.remote)));
+        let held = table.open.values_mut().filter(|open| ends.contains(&open.ends));
         held.filter_map(|open| open.reset.take()).count()
     }
 
@@ -293,7 +299,7 @@ impl Table {
         let (queue, reset) = (Some(queue), Some(reset));
         self.open.insert(
             self.last_id,
-            Open { path, bound: local, queue, reset, name: None, unauthenticated_slot: None },
+            Open { path, ends: (local, remote), queue, reset, name: None, unauthenticated_slot: None },
         );
         self.by_remote.insert(remote, self.last_id);
         self.per_source.insert(remote.ip(), from_source + 1);

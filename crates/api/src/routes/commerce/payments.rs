@@ -211,10 +211,8 @@ pub(crate) async fn wait_until(
 /// The address of the console for a sign-up page's customers. The request's `Host` header is never used, because the
 /// client controls it.
 pub(crate) fn console_url(api: &Api, page: Option<&SignupPage>) -> String {
-    let own =
-        || api.cluster.view().nodes.records().get(&api.cluster.node_id()).map(|node| node.api_url.clone());
-    let url = page.map(|page| page.url.clone()).filter(|url| !url.is_empty()).or_else(own);
-    url.unwrap_or_default().trim_end_matches('/').to_owned()
+    let url = page.map(|page| page.url.as_str()).filter(|url| !url.is_empty());
+    url.unwrap_or(api.cluster.public_url()).trim_end_matches('/').to_owned()
 }
 
 fn return_url(

@@ -10,6 +10,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
 use tungstenite::handshake::server::create_response_with_body;
 
+use crate::connections::ConnectionSlot;
 use crate::problem::Problem;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
@@ -40,9 +41,11 @@ pub(crate) async fn connect(api: Shared, mut request: Request) -> Result<Respons
     api.switch.readiness().map_err(Problem::unavailable)?;
     answer.headers_mut().insert(header::SEC_WEBSOCKET_PROTOCOL, HeaderValue::from_static(SUBPROTOCOL));
     let (upgrade, switch) = (hyper::upgrade::on(&mut request), std::sync::Arc::clone(&api.switch));
+    let client = request.extensions().get::<ConnectionSlot>().and_then(ConnectionSlot::forwarded_for);
+    let client = client.map(|address| (address, crate::proxies::says_https(request.headers())));
     tokio::spawn(async move {
         if let Some(socket) = upgrade.await.ok().and_then(socket) {
-            switch.serve_phone(socket);
+            switch.serve_phone(socket, client);
         }
     });
     Ok(answer)

@@ -225,10 +225,7 @@ pub(crate) async fn issue(
             "an earlier request with this Idempotency-Key made the token; to get a new secret, replace the token",
         ));
     }
-    Ok(JsonResponse::created(
-        done.position,
-        NewTokenView::of(&view, api.cluster.node_id(), owner, &token, secret),
-    ))
+    Ok(JsonResponse::created(done.position, NewTokenView::of(&view, &api.cluster, owner, &token, secret)))
 }
 
 /// The user behind a session or behind its token. Empty before the state can store it.

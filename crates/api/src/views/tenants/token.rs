@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::{Device, Token, UserRole};
-use tandem_state::{NodeId, State, TenantId};
+use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 
+use crate::password_link::console_for;
 use crate::session::TokenIdentity;
 use crate::time::rfc3339;
 use crate::views::tenant_name;
@@ -80,19 +81,26 @@ impl TokenView {
 impl NewTokenView {
     pub(crate) fn of(
         state: &State,
-        this_node: NodeId,
+        cluster: &tandem_cluster::Cluster,
         owner: TenantId,
         token: &Token,
         secret: String,
     ) -> NewTokenView {
         let (role, tenant) = role_and_tenant(state, owner, token);
-        let node = state.nodes.records().get(&this_node).filter(|_| token.once || token.provisioning);
+        let node = state.nodes.records().get(&cluster.node_id()).filter(|_| token.once || token.provisioning);
         // A desk phone adds the name of its file, and the mobile app does not.
         let app = state.find::<Device>(owner, &token.device).filter(|device| device.is_app());
         let file = app.map(|device| format!("{}.xml", device.mac)).unwrap_or_default();
         let url = node.map(|node| match token.is_for_phones() {
+            // Acrobits' apps have a scheme of their own, and fetch the rest of the URL by HTTPS.
+            true if app.is_some_and(|app| app.vendor == "acrobits") => {
+                node.provisioning_url(&secret).replacen("https://", "provlinkbs://", 1) + &file
+            }
             true => node.provisioning_url(&secret) + &file,
-            false => format!("{}/#link={secret}", node.api_url),
+            false => format!(
+                "{}/#link={secret}",
+                console_for(cluster, state, &TokenIdentity::of(state, owner, token))
+            ),
         });
         NewTokenView { id: token.id.clone(), role, tenant, token: secret, url }
     }

@@ -131,7 +131,7 @@ async fn serve(
         return phone_book::whole(view.clone(), owner, device.vendor.clone()).await;
     }
     let template = wanted.template(device).ok_or_else(|| Problem::not_found("no such file"))?;
-    let network = ClientNetwork::of(from, &headers);
+    let network = ClientNetwork::of(&connection, &headers);
     if settings.hand_over {
         // All phones know the old login, so it must not reveal the password of a phone in use.
         if device.fetched.is_some() {
