@@ -11,6 +11,7 @@ use tandem_switching::call;
 use tandem_switching::endpoint::Input;
 use tandem_switching::failover::authority::is_stale_invite;
 use tandem_switching::registrar::registration::BindingId;
+use tandem_switching::requests::authentication::NonceUse;
 
 use crate::media::recordings::Recordings;
 use crate::registrations::propagation;
@@ -45,6 +46,10 @@ impl PeerHandler for Peers {
             Some(CallPeerRequest::TrunkTest(request)) => {
                 crate::trunks::test::probe::serve(&self.calls, request)
                     .map_or(CallPeerResponse::Refused, CallPeerResponse::TrunkTest)
+            }
+            Some(CallPeerRequest::UseNonce { issued_ms, nonce, username, count }) => {
+                let used = NonceUse { issuer: self.client.node.id, issued_ms, nonce, username, count };
+                self.calls.tasks.admission.confirm_nonce(&used)
             }
             Some(CallPeerRequest::AwaitApplied { position }) => return self.await_applied(position),
             None => CallPeerResponse::Refused,

@@ -404,6 +404,14 @@ impl Node {
                 self.endpoint(at, endpoint::Input::Answer { request, answer })
             }
             requests::Output::Begin(new) => self.begin_call(at, *new),
+            // No simulated phone changes its node between a challenge and its response.
+            requests::Output::AskIssuer(request, _) => self.decide(at, |deciders, ctx| {
+                deciders.handler.receive_confirmed(
+                    ctx,
+                    request,
+                    requests::authentication::IssuerSays::Nothing,
+                )
+            }),
             requests::Output::Join(join) => self.join_call(at, *join),
             requests::Output::Refused(refused) => {
                 let task = WriteCdr::of_refused(&self.context(at), *refused);

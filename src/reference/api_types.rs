@@ -24,7 +24,8 @@ const SUBJECTS: [(&str, &str, &str); 7] = [
     (
         "api-types-pbx.md",
         "PBX and phones",
-        "chat chat_groups contacts denied_phones devices extensions flows handsets holiday_lists key_profiles \
+        "chat chat_groups contacts denied_phones devices extensions firmware flows handsets holiday_lists key_profiles \
+         sip_proxies \
          locations mailboxes messages night_modes objects phone_overrides phones queues registrations ring_groups rooms",
     ),
     (

@@ -125,6 +125,8 @@ def commerce_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("payment_gateways_key", ("spare",), example("PaymentGateway", "name reseller", url=f"{SANDBOX}/stripe")),
         ("dunning_policies_key", ("strict",), example("DunningPolicy", "name on_balance")),
         ("denied_phones_key", ("t46s-old",), example("DeniedPhone", "name")),
+        ("firmware_key", ("ht802",), example("Firmware", "name")),
+        ("sip_proxies_key", ("edge",), example("SipProxy", "name")),
         ("signup_pages_key", ("main",), page),
     ]
 

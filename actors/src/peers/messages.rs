@@ -149,6 +149,18 @@ pub(crate) enum CallPeerRequest {
         #[n(2)]
         bytes: Vec<u8>,
     },
+    /// Asks the issuer of a nonce to record its use. `Done` says that it is the first, and `NotFound` that it is not.
+    #[n(13, since = 7)]
+    UseNonce {
+        #[n(1)]
+        issued_ms: u64,
+        #[n(2)]
+        nonce: String,
+        #[n(3)]
+        username: String,
+        #[n(4)]
+        count: u32,
+    },
     /// Asks the receiver to do its part in a trunk test.
     #[n(12, since = 7)]
     TrunkTest(#[n(1)] ProbeRequest),

@@ -39,6 +39,7 @@ use crate::supervision::timer::Alarm;
 use crate::trunks::options_pings::TrunkPings;
 use crate::trunks::registration::TrunkRegistrations;
 use crate::trunks::test::probe::{DOUBT_TIME, Verdict};
+use tandem_switching::requests::authentication::{IssuerSays, NonceUse};
 
 /// The services that receive an endpoint's outputs.
 pub(crate) struct Dispatch {
@@ -64,6 +65,8 @@ pub(crate) struct EndpointState {
     held: HeldCalls,
     /// The calls that may be a trunk test's, each under a provisional dialog ID that receives its CANCEL.
     in_doubt: HashMap<DialogId, TestCall>,
+    /// The requests whose nonce another node is confirming, each with the event by which its sender has given up.
+    unconfirmed: HashMap<DialogId, (Request, Option<Event>)>,
     counters: Counters,
     /// When this node received the SIP message that is being handled.
     received_ms: Option<u64>,
@@ -90,6 +93,7 @@ impl Actor for EndpointActor {
             alarm,
             held: HeldCalls::default(),
             in_doubt: HashMap::new(),
+            unconfirmed: HashMap::new(),
             counters: Counters::default(),
             received_ms: None,
         })
@@ -124,6 +128,11 @@ impl EndpointState {
             }
             EndpointCommand::ReleaseReal(held) => {
                 self.in_doubt.remove(&held).into_iter().for_each(|test| self.admit(test.new.request, None));
+            }
+            EndpointCommand::Confirmed(held, issuer) => {
+                if let Some((request, abandoned)) = self.unconfirmed.remove(&held) {
+                    self.admit_confirmed(request, abandoned.as_ref(), issuer);
+                }
             }
             EndpointCommand::Closed(closed) => self.input(Input::FlowLost { flow: closed.flow.clone() }),
             EndpointCommand::Timer => {
@@ -179,6 +188,10 @@ impl EndpointState {
     fn deliver_to_dialog(&mut self, dialog: DialogId, event: Event) {
         if let Some(new) = self.held.release(dialog, None) {
             return self.abandon_held_call(new, &event);
+        }
+        if let Some((_, abandoned)) = self.unconfirmed.get_mut(&dialog) {
+            *abandoned = Some(event);
+            return;
         }
         if let Some(test) = self.in_doubt.remove(&dialog) {
             let Client { sockets, node, .. } = &self.dispatch.client;
@@ -239,12 +252,35 @@ impl EndpointState {
 
     /// `abandoned` is the event by which the caller of a held INVITE has given up.
     fn admit(&mut self, request: Request, abandoned: Option<&Event>) {
+        self.admit_confirmed(request, abandoned, IssuerSays::NotAsked);
+    }
+
+    fn ask_issuer(&mut self, request: Request, used: NonceUse, abandoned: Option<Event>) {
+        let (dispatch, call_id) = (Arc::clone(&self.dispatch), request.message.call_id().to_owned());
+        let held = dispatch.client.env.decide(|ctx| ctx.generate_leg_id()).into();
+        if *request.message.method() == Method::Invite {
+            self.endpoint.link_invite(request.key.clone(), held);
+        }
+        self.unconfirmed.insert(held, (request, abandoned));
+        tokio::spawn(async move {
+            let issuer = dispatch.admission.ask_issuer(used).await;
+            dispatch.client.endpoints.command(&call_id, EndpointCommand::Confirmed(held, issuer));
+        });
+    }
+
+    fn admit_confirmed(&mut self, request: Request, abandoned: Option<&Event>, issuer: IssuerSays) {
         let view = self.dispatch.client.node.cluster.view();
         let ctx = self.dispatch.client.env.context(&view);
-        let (_, outputs) = self.dispatch.admission.with_machine(|reception| reception.receive(&ctx, request));
+        let (_, outputs) = self
+            .dispatch
+            .admission
+            .with_machine(|reception| reception.receive_confirmed(&ctx, request, issuer));
         for output in outputs {
             match (output, abandoned) {
                 (requests::Output::Begin(new), Some(event)) => self.abandon_held_call(*new, event),
+                (requests::Output::AskIssuer(request, used), _) => {
+                    self.ask_issuer(request, *used, abandoned.cloned())
+                }
                 (output, _) => self.execute_request_output(output),
             }
         }
@@ -254,6 +290,7 @@ impl EndpointState {
         match output {
             requests::Output::Answer(request, answer) => self.input(Input::Answer { request, answer }),
             requests::Output::Begin(new) => self.look_up_and_start(*new),
+            requests::Output::AskIssuer(request, used) => self.ask_issuer(request, *used, None),
             requests::Output::Join(joins) => self.join_call(*joins),
             requests::Output::Emergency(call) => self.dispatch.calls.report_emergency(*call),
             requests::Output::Refused(refused) => {

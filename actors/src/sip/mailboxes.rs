@@ -142,6 +142,11 @@ pub(crate) enum EndpointCommand {
     Lookup(super::caller_lookup::LookupNews),
     /// The call that is held under this dialog ID has not turned out to be a trunk test's.
     ReleaseReal(tandem_switching::endpoint::dialog::DialogId),
+    /// Another node's reply about the nonce of the request that is held under this dialog ID.
+    Confirmed(
+        tandem_switching::endpoint::dialog::DialogId,
+        tandem_switching::requests::authentication::IssuerSays,
+    ),
     /// The armed timer fired.
     Timer,
 }

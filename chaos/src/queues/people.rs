@@ -101,6 +101,7 @@ impl QueueSimulation {
                 session: String::new(),
                 login: String::new(),
                 expires: ClusterTime(u64::MAX),
+                behind: None,
             };
             self.apply(Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None })?;
         }

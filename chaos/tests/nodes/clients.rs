@@ -218,6 +218,7 @@ impl Client {
             session: String::new(),
             login: String::new(),
             expires: view.time.plus_ms(24 * 3600 * 1000),
+            behind: None,
         };
         let replaces = former.map(|former| former.revision);
         Command::Bind { node_epoch: self.node.node_epoch(), binding, replaces }

@@ -114,6 +114,7 @@ pub(crate) fn bind(
             session: String::new(),
             login: String::new(),
             expires,
+            behind: None,
         },
         replaces,
     }

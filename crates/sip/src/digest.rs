@@ -91,11 +91,19 @@ fn hash_parts<D: Digest>(parts: &[&str]) -> String {
     hex(&hash.finalize())
 }
 
-/// RFC 7616 section 3.4.1 with qop=auth.
-fn response(algorithm: Algorithm, ha1: &str, nonce_parts: [&str; 3], method: &str, uri: &str) -> String {
-    let [nonce, nc, cnonce] = nonce_parts;
+/// RFC 7616 section 3.4.1 with `qop=auth`, which has a nonce count and the client's nonce. Without them, RFC 2069.
+fn response(
+    algorithm: Algorithm,
+    ha1: &str,
+    (nonce, counted): (&str, Option<[&str; 2]>),
+    method: &str,
+    uri: &str,
+) -> String {
     let ha2 = algorithm.hash(&[method, uri]);
-    algorithm.hash(&[ha1, nonce, nc, cnonce, "auth", &ha2])
+    match counted {
+        Some([nc, cnonce]) => algorithm.hash(&[ha1, nonce, nc, cnonce, "auth", &ha2]),
+        None => algorithm.hash(&[ha1, nonce, &ha2]),
+    }
 }
 
 #[cfg(test)]

@@ -99,6 +99,13 @@ impl<'a> Via<'a> {
         }
     }
 
+    /// The address from which the next hop has got the request, as that hop has recorded it.
+    pub fn source(&self) -> Option<SocketAddr> {
+        let host = unbracketed(self.received.unwrap_or(self.host)).parse::<IpAddr>().ok()?.to_canonical();
+        let port = if let Rport::Port(port) = self.rport { port } else { self.port.unwrap_or(5060) };
+        Some(SocketAddr::new(host, port))
+    }
+
     /// True when the host of sent-by is this very address.
     pub fn is_from(&self, ip: IpAddr) -> bool {
         unbracketed(self.host).parse::<IpAddr>().is_ok_and(|host| host == ip)

@@ -177,6 +177,7 @@ fn bind_over(number: &str, cseq: u32, transport: Transport) -> Command {
         session: String::new(),
         login: String::new(),
         expires: ClusterTime(10_000_000),
+        behind: None,
     };
     Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None }
 }

@@ -3,6 +3,7 @@
 
 mod deny;
 pub(crate) mod endpoint;
+mod firmware;
 pub(crate) mod keys;
 pub mod legacy;
 mod model;
@@ -11,6 +12,7 @@ mod report;
 
 pub use deny::DeniedPhone;
 pub use endpoint::{DialogKey, Endpoint, EndpointRole, POOR_MOS_X100, PartyMedia};
+pub use firmware::Firmware;
 pub use keys::{KeyProfile, KeyType, PhoneKey, PlacedKeys};
 pub use model::PhoneModel;
 pub use overrides::PhoneOverride;

@@ -6,8 +6,10 @@ mod binding;
 mod failure;
 pub mod legacy;
 mod lost_connections;
+pub(crate) mod networks;
 mod orphans;
 mod phones;
+mod proxy;
 pub(crate) mod revocation;
 pub(crate) mod subscription;
 
@@ -23,6 +25,8 @@ use tandem_encoding::Record;
 
 pub use binding::{Binding, BindingKey, Flow, FlowEntry, NewBinding, PhoneStatus, Transport, UnbindReason};
 pub use failure::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost};
+pub use proxy::{Behind, SipProxy};
+pub use subscription::SubscriptionPath;
 
 subject_tables! {
     /// The replicated tables of registrations.

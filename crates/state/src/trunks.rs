@@ -24,6 +24,7 @@ pub use channels::is_pbx_full;
 pub use health::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};
 pub use index::TrunkIndex;
 pub use sources::PbxNetworks;
+pub use status::UNSUPPORTED_CHALLENGE;
 
 subject_tables! {
     /// The replicated tables of trunks.

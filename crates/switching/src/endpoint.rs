@@ -17,6 +17,7 @@ mod rejections;
 pub(crate) mod relay;
 mod replacements;
 mod requests;
+pub(crate) mod sender;
 mod stand_in;
 pub mod transport;
 mod unclaimed;

@@ -165,6 +165,7 @@ pub(crate) fn binding() -> NewBinding {
         session: String::new(),
         login: String::new(),
         expires: ClusterTime(9_000),
+        behind: None,
     }
 }
 

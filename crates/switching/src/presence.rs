@@ -17,7 +17,12 @@ use crate::routing;
 /// The flow to a phone, if this node is the one that sends it requests outside a call. While the phone's own node is
 /// down, one other node stands in.
 pub fn flow_from(ctx: &NodeContext<'_>, binding: &Binding) -> Option<Flow> {
-    let (view, flow) = (ctx.view, &binding.spec.flow);
+    flow_of(ctx, &binding.spec.flow)
+}
+
+/// [`flow_from`] for any stored flow.
+pub(crate) fn flow_of(ctx: &NodeContext<'_>, flow: &Flow) -> Option<Flow> {
+    let view = ctx.view;
     let holder = view.nodes.holder_of(flow);
     match view.nodes.is_down(holder) {
         false => (holder == ctx.node()).then(|| flow.clone()),

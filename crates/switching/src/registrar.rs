@@ -242,6 +242,8 @@ fn changes(
     if let Some(refusal) = outbound::refusal(request, contacts) {
         return refusal;
     }
+    let behind = crate::endpoint::sender::Sender::of(state, source.flow, request).behind;
+    let behind = behind.filter(|_| !legacy::omits_proxies(state));
     let mut planned = Vec::with_capacity(contacts.len());
     // A duplicate contact is one binding; the first occurrence counts.
     let mut seen = Vec::new();
@@ -275,6 +277,7 @@ fn changes(
         }
         let granted = requested_s.min(limits.expires_max_s);
         let mut spec = new_binding(now, source, request, contact, key, granted, login);
+        spec.behind = behind;
         if let (None, Some(existing)) = (login.name, existing) {
             spec.login.clone_from(&existing.spec.login);
         }
@@ -306,6 +309,19 @@ pub(crate) fn eviction_candidates(
     let is_touched = |binding: &Binding| changes.iter().any(|change| change.id().key == binding.spec.key);
     let others = bound.into_iter().filter(|binding| !is_touched(binding)).cloned().collect();
     (added > 0 && surplus > 0).then_some((others, surplus))
+}
+
+/// Whether the state will refuse these changes because of the tenant's `limits.registrations`.
+pub(crate) fn exceeds_tenants_limit(
+    state: &State,
+    limits: &RegistrarLimits,
+    user: &User,
+    changes: &[Change],
+) -> bool {
+    let limit = state.tenant(user.tenant).and_then(|tenant| tenant.limits.registrations);
+    limit.is_some_and(|limit| state.registrations.count_of(user.tenant) >= limit)
+        && changes.iter().map(Change::adds).sum::<isize>() > 0
+        && eviction_candidates(state, limits, user, changes).is_none()
 }
 
 /// Evicts the surplus bindings: unreachable phones first, then those that expire first.
@@ -379,6 +395,7 @@ fn new_binding(
         login: login.name.unwrap_or_default().to_owned(),
         uses_sha256: login.uses_sha256,
         granted_s,
+        behind: None,
     }
 }
 
@@ -406,6 +423,7 @@ fn is_plain_refresh(old: &NewBinding, new: &NewBinding) -> bool {
     old.contact == new.contact
         && old.flow == new.flow
         && old.path == new.path
+        && old.behind == new.behind
         && old.q_milli == new.q_milli
         && old.user_agent == new.user_agent
         && old.call_id == new.call_id

@@ -4,6 +4,7 @@
 //! A node has one handler, because its rate limits cover all phones. The handler knows nothing about transactions,
 //! sockets or media.
 
+mod admission;
 pub mod authentication;
 pub(crate) mod challenges;
 mod deny;
@@ -18,31 +19,29 @@ mod register;
 pub mod register_pacing;
 mod register_task;
 pub mod response;
+mod setbacks;
 mod stir;
 mod subscribe;
 pub mod task;
 
 use std::collections::VecDeque;
 
-use tandem_sip::digest::{NonceKey, UsedNonces, challenge};
+use tandem_sip::digest::{NonceKey, UsedNonces};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::uri::{Uri, UriError};
-use tandem_state::{AuthFailureReason, ClusterTime, Command, RefusedCall, TenantId};
+use tandem_state::{ClusterTime, Command, RefusedCall, TenantId};
 
 use crate::call::{self, Settings};
 use crate::context::NodeContext;
-use crate::endpoint::quirks::supports_sha256;
-use crate::endpoint::{Request, not_ready_response, relay};
+use crate::endpoint::{Request, not_ready_response};
 use crate::metric::Count;
 use crate::registrar;
 use crate::registrar::registration::BindingId;
-use authentication::{
-    AuthResult, CallRates, Claim, Nonces, USED_NONCES_MAX, User, authenticate, display_aor, salt,
-};
+use authentication::{CallRates, Claim, IssuerSays, NonceUse, USED_NONCES_MAX};
 use challenges::ChallengedClients;
-use failed_logins::{FailedLogins, LoginSource};
+use failed_logins::FailedLogins;
 use register_pacing::RegisterPacer;
 use response::Answer;
 use task::RequestTask;
@@ -108,6 +107,8 @@ pub enum Output {
     Refreshed(BindingId, u32),
     /// Propose this command without waiting for the outcome.
     Propose(Box<Command>),
+    /// Ask the node that has issued the nonce, and pass its reply to [`RequestHandler::receive_confirmed`].
+    AskIssuer(Request, Box<NonceUse>),
     /// Drop the request without a response.
     Drop(Request),
     Count(Count),
@@ -148,6 +149,9 @@ pub struct RequestHandler {
     used_nonces: UsedNonces,
     challenged: ChallengedClients,
     failed_logins: FailedLogins,
+    setbacks: setbacks::Setbacks,
+    /// About the nonce of the request that is being handled.
+    issuer: IssuerSays,
     overload: overload::Overload,
     /// Paces the requests that need a Raft log entry.
     pub pacer: RegisterPacer,
@@ -163,6 +167,8 @@ impl RequestHandler {
             used_nonces: UsedNonces::since(now.0, USED_NONCES_MAX),
             challenged: ChallengedClients::default(),
             failed_logins: FailedLogins::default(),
+            setbacks: setbacks::Setbacks::default(),
+            issuer: IssuerSays::NotAsked,
             overload: overload::Overload::default(),
             pacer: RegisterPacer::new(config.pacer_limits),
             config,
@@ -233,114 +239,6 @@ impl RequestHandler {
             return self.answer(request, answer);
         }
         self.answer(request, Answer::of(200).with(Header::Allow, allow()).stateless());
-    }
-
-    /// Authenticates the request. On failure, responds to it or drops it, and returns `None`.
-    fn admit(&mut self, ctx: &NodeContext<'_>, request: Request) -> Option<(User, Request)> {
-        self.admit_with(ctx, request, |_, _| ()).map(|(user, request, ())| (user, request))
-    }
-
-    /// Like [`Self::admit`], and also returns what `read` takes from the verified claim.
-    fn admit_with<T>(
-        &mut self,
-        ctx: &NodeContext<'_>,
-        request: Request,
-        read: impl FnOnce(&User, &Claim<'_>) -> T,
-    ) -> Option<(User, Request, T)> {
-        let from = relay::source(ctx.view, &request);
-        let claim = Claim::of(ctx.view, &request.message).sent_over(ctx.view, &request.flow);
-        let account = claim.account();
-        let (source, now) = (
-            LoginSource { from, call_id: request.message.call_id(), account },
-            (ctx.now.steady_ms, ctx.now.cluster),
-        );
-        let has_credentials = request.message.header(Header::Authorization).is_some();
-        // Emergency calls are exempt from throttling and bans, which another device on the same address may have
-        // caused.
-        if self.failed_logins.is_dropped(ctx.view, now, source, has_credentials)
-            && !claim.any_tenant(ctx.view, |tenant| dials_emergency(ctx, tenant, &request.message))
-        {
-            self.count(Count::of("tandem_auth_dropped_total"));
-            self.emit(Output::Drop(request));
-            return None;
-        }
-        if has_credentials {
-            self.challenged.answered(from.ip(), &request.message);
-        }
-        let holder = Some(ctx.view.nodes.holder_of(&request.flow)).filter(|holder| *holder != ctx.node());
-        let entry = holder.filter(|_| is_emergency_invite(ctx, &request.message, &request.flow));
-        let (node, entry) = (ctx.node(), entry.unwrap_or(ctx.node()));
-        let nonces = Nonces { key: &self.config.nonces, used: &mut self.used_nonces, node, entry };
-        match authenticate(ctx.view, nonces, ctx.now, from.ip(), &claim) {
-            AuthResult::Authenticated(user) => {
-                if claim.uses_sha256() {
-                    self.challenged.note_sha256(from.ip(), &request.message);
-                }
-                let taken = read(&user, &claim);
-                return Some((user, request, taken));
-            }
-            AuthResult::Challenged { realm, stale } => {
-                if stale {
-                    self.count(Count::of("tandem_auth_stale_total"));
-                }
-                let challenge = self.challenge(ctx, &request, &claim, &realm, stale);
-                self.answer(request, challenge);
-            }
-            AuthResult::Refused { status, reason, why } => {
-                self.count(Count::of("tandem_auth_failures_total").by("reason", reason));
-                if let Some(why) = why {
-                    self.record_failed_login(ctx, source, &request, why);
-                }
-                self.answer(request, Answer::of(status).stateless());
-            }
-        }
-        None
-    }
-
-    /// Records a failed login. The phone never learns the reason, but administrators can see it.
-    fn record_failed_login(
-        &mut self,
-        ctx: &NodeContext<'_>,
-        source: LoginSource<'_>,
-        request: &Request,
-        why: AuthFailureReason,
-    ) {
-        let now_ms = ctx.now.steady_ms;
-        if why != AuthFailureReason::UnknownDomain {
-            self.failed_logins.record_failure(now_ms, source);
-        }
-        let address_of_record = (source.from.ip(), display_aor(&request.message));
-        let tenant = source.account.map(|(tenant, _)| tenant);
-        let user_agent = request.message.header(Header::UserAgent).unwrap_or_default();
-        if let Some(phone) = self.failed_logins.refused(now_ms, address_of_record, tenant, why, user_agent) {
-            let command = Command::ReportAuthFailures { node_epoch: ctx.epoch(), phones: vec![phone] };
-            self.emit(Output::Propose(Box::new(command)));
-        }
-    }
-
-    /// Builds a 401 that offers what can be verified: SHA-256 first, or only MD5 to a client known to need that.
-    fn challenge(
-        &mut self,
-        ctx: &NodeContext<'_>,
-        request: &Request,
-        claim: &Claim<'_>,
-        realm: &str,
-        stale: bool,
-    ) -> Answer {
-        let salt = salt(ctx.node(), ctx.local.random());
-        let (message, from) = (&request.message, relay::source(ctx.view, request).ip());
-        let nonce = self.config.nonces.issue((realm, from), ctx.now.timestamp().0, salt);
-        let gave_up = message.header(Header::Authorization).is_none()
-            && self.challenged.gave_up(ctx.now.steady_ms, from, message);
-        let is_old = !supports_sha256(message.header(Header::UserAgent).unwrap_or_default());
-        let has_used_sha256 = || {
-            self.challenged.has_used_sha256(from, message) || claim.is_registered_with_sha256(ctx.view, from)
-        };
-        let needs_md5 = (gave_up || is_old) && !has_used_sha256();
-        let offered = claim.offer(ctx.view, &self.config.nonces).map(|offer| offer.algorithms(needs_md5));
-        offered.unwrap_or_default().iter().fold(Answer::of(401).stateless(), |answer, algorithm| {
-            answer.with(Header::WwwAuthenticate, challenge(realm, &nonce, *algorithm, stale))
-        })
     }
 }
 

@@ -59,13 +59,13 @@ fn the_flows_of_a_phone_to_two_nodes_are_tried_one_after_the_other() {
 }
 
 #[test]
-fn path_is_stored_returned_and_used_if_the_phone_supports_it() {
+fn path_is_stored_and_used_and_returned_to_a_phone_that_supports_it() {
     let (account, other) = (DEMO.account(), DEMO.account());
     let mut phone = Phone::new(&DEMO, &account, 1);
     let contact = phone.contact();
     phone.register_headers = vec![("Path", "<sip:edge.example;lr>")];
-    let refused = phone.register_as(&contact, 600);
-    assert_eq!((refused.status(), refused.get("Unsupported")), (Some(420), Some("path")));
+    let unaware = phone.register_as(&contact, 600);
+    assert_eq!((unaware.status(), unaware.get("Path")), (Some(200), None));
     phone.register_headers.push(("Supported", "path"));
     let accepted = phone.register_as(&contact, 600);
     assert_eq!((accepted.status(), accepted.get("Path")), (Some(200), Some("<sip:edge.example;lr>")));

@@ -49,6 +49,7 @@ impl Phones {
             session: String::new(),
             login: String::new(),
             expires: view.now.plus_ms(random.between(500, 8_000)),
+            behind: None,
         };
         Some(Command::Bind { node_epoch: view.epoch(), binding, replaces: known.map(|known| known.revision) })
     }

@@ -64,13 +64,9 @@ impl<'a> ServerChallenge<'a> {
         let ClientCredentials { username, ha1, cnonce, nc } = client;
         let nc = format!("{nc:08x}");
         let (realm, nonce, algorithm) = (self.realm, self.nonce, self.algorithm.as_str());
-        let (digest, count) = if self.uses_qop {
-            let digest = response(self.algorithm, ha1, [nonce, &nc, cnonce], method, uri);
-            (digest, format!(", cnonce=\"{cnonce}\", qop=auth, nc={nc}"))
-        } else {
-            let ha2 = self.algorithm.hash(&[method, uri]);
-            (self.algorithm.hash(&[ha1, nonce, &ha2]), String::new())
-        };
+        let counted = self.uses_qop.then_some([nc.as_str(), cnonce]);
+        let digest = response(self.algorithm, ha1, (nonce, counted), method, uri);
+        let count = counted.map(|_| format!(", cnonce=\"{cnonce}\", qop=auth, nc={nc}")).unwrap_or_default();
         let opaque = self.opaque.map(|opaque| format!(", opaque=\"{opaque}\"")).unwrap_or_default();
         format!(
             "Digest username=\"{username}\", realm=\"{realm}\", nonce=\"{nonce}\", uri=\"{uri}\", \

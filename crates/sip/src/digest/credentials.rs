@@ -23,9 +23,8 @@ pub struct Credentials<'a> {
     pub response: &'a str,
     /// MD5 if the header names none.
     pub algorithm: Algorithm,
-    pub cnonce: &'a str,
-    /// The nonce count: eight hex digits, as written.
-    pub nc: &'a str,
+    /// The nonce count as written, and the client's nonce. A digest without `qop` (RFC 2069) has neither.
+    counted: Option<[&'a str; 2]>,
 }
 
 /// Why a header has no credentials that can be verified.
@@ -40,7 +39,7 @@ pub enum CredentialsError {
     /// The algorithm is not one that Tandem offers.
     #[error("unknown algorithm")]
     Algorithm,
-    /// `qop` is missing or is not `auth`. Replays cannot be detected without it.
+    /// `qop` is not `auth`.
     #[error("qop is not auth")]
     Qop,
 }
@@ -70,9 +69,13 @@ impl<'a> Credentials<'a> {
             Some(token) => Algorithm::parse(token).ok_or(CredentialsError::Algorithm)?,
             None => Algorithm::Md5,
         };
-        if !fields.optional("qop")?.is_some_and(|qop| qop.eq_ignore_ascii_case("auth")) {
-            return Err(CredentialsError::Qop);
-        }
+        let counted = match fields.optional("qop")? {
+            None => None,
+            Some(qop) if qop.eq_ignore_ascii_case("auth") => {
+                Some([fields.required("nc")?, fields.required("cnonce")?])
+            }
+            Some(_) => return Err(CredentialsError::Qop),
+        };
         Ok(Self {
             username: fields.required("username")?,
             realm: fields.required("realm")?,
@@ -80,14 +83,14 @@ impl<'a> Credentials<'a> {
             uri: fields.required("uri")?,
             response: fields.required("response")?,
             algorithm,
-            cnonce: fields.required("cnonce")?,
-            nc: fields.required("nc")?,
+            counted,
         })
     }
 
-    /// The nonce count, for the caller's replay check.
+    /// The nonce count, for the caller's replay check. Without `qop` it is always 1, so each nonce is good once.
     pub fn nonce_count(&self) -> Option<u32> {
-        u32::from_str_radix(self.nc, 16).ok().filter(|_| self.nc.len() == 8)
+        let Some([nc, _]) = self.counted else { return Some(1) };
+        u32::from_str_radix(nc, 16).ok().filter(|_| nc.len() == 8)
     }
 
     /// Verifies the digest for a request's method in constant time. The caller must check the nonce, realm, user and
@@ -98,8 +101,7 @@ impl<'a> Credentials<'a> {
             Algorithm::Md5 => stored.md5,
         };
         let Some(ha1) = ha1 else { return DigestResult::NoHa1 };
-        let nonce_parts = [self.nonce, self.nc, self.cnonce];
-        let expected = response(self.algorithm, ha1, nonce_parts, method, self.uri);
+        let expected = response(self.algorithm, ha1, (self.nonce, self.counted), method, self.uri);
         let same = expected.as_bytes().ct_eq(self.response.to_ascii_lowercase().as_bytes());
         if same.into() { DigestResult::Valid } else { DigestResult::Invalid }
     }

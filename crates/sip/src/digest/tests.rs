@@ -42,7 +42,6 @@ fn unverifiable_credentials_give_a_specific_error() {
     let good = header("MD5", "0");
     let error = |from: &str, to: &str| Credentials::parse(&good.replace(from, to)).unwrap_err();
     assert_eq!(error("Digest ", "Basic "), CredentialsError::Scheme);
-    assert_eq!(error("qop=auth, ", ""), CredentialsError::Qop);
     assert_eq!(error("qop=auth", "qop=auth-int"), CredentialsError::Qop);
     assert_eq!(error("algorithm=MD5", "algorithm=MD5-sess"), CredentialsError::Algorithm);
     assert_eq!(error("realm=", "rea="), CredentialsError::Parameter("realm"));
@@ -117,6 +116,9 @@ fn a_challenge_without_qop_gets_an_rfc_2069_response() {
     let digest = Algorithm::Md5.hash(&[&ha1, "n", &Algorithm::Md5.hash(&["INVITE", "sip:a"])]);
     assert!(answer.contains(&format!("response=\"{digest}\"")), "{answer}");
     assert!(!answer.contains("qop") && !answer.contains("nc="), "{answer}");
+    let read = Credentials::parse(&answer).unwrap();
+    assert_eq!(read.verify("INVITE", StoredHa1 { md5: Some(&ha1), sha256: None }), DigestResult::Valid);
+    assert_eq!(read.nonce_count(), Some(1));
     assert_eq!(
         ServerChallenge::parse("Digest realm=\"r\", nonce=\"n\", qop=\"auth-int\""),
         Err(ChallengeError)

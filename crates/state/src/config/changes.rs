@@ -268,7 +268,10 @@ fn put_one(
         state.billing.start_books(&state.common, id);
     }
     let registrant = Registrant::of(&state.common, step, id, kind, submitted.key());
+    let networks =
+        crate::registrations::networks::FormerNetworks::of(&state.common, id, kind, submitted.key());
     let former = state.common.put_row(id, submitted.boxed().into());
+    networks.unbind_excluded(state, step, (id, kind, submitted.key()));
     if let Some(registrant) = registrant {
         registrant.unbind_revoked(state, step);
     }

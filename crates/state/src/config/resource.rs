@@ -63,7 +63,7 @@ pub use crate::numbers::did::{Number, NumberSms, NumberTarget};
 pub use crate::numbers::range::NumberRange;
 pub use crate::numbers::supplier::{NumberSupplier, SupplierKind};
 pub use crate::object_store::ObjectStore;
-pub use crate::phones::{DeniedPhone, KeyProfile, KeyType, PhoneKey, PhoneOverride};
+pub use crate::phones::{DeniedPhone, Firmware, KeyProfile, KeyType, PhoneKey, PhoneOverride};
 pub use crate::privacy::retention::Retention;
 pub use crate::push::{PushKeys, PushKind, PushService};
 pub use crate::queues::destinations::QueueDestination;
@@ -71,6 +71,7 @@ pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
 pub use crate::recordings::recording::{
     RecordedGreeting, Recording, RecordingMode, RecordingQuota, StoredAudio,
 };
+pub use crate::registrations::SipProxy;
 pub use crate::registrations::subscription::{EventPackage, Subscription};
 pub use crate::ring_groups::group::{RingGroup, RingGroupMember, RingOverflow, RingStrategy};
 pub use crate::shares::DefaultShare;
@@ -180,6 +181,8 @@ macro_rules! for_each_provider_resource {
             56 hep_collectors HepCollector since 4,
             53 retention Retention since 4,
             57 denied_phones DeniedPhone since 4,
+            72 sip_proxies SipProxy since 7,
+            73 firmware Firmware since 7,
             55 stir_shaken StirShaken since 4,
             54 object_stores ObjectStore since 4,
         }

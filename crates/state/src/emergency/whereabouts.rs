@@ -25,7 +25,7 @@ pub struct CallingPhone<'a> {
 
 impl<'a> CallingPhone<'a> {
     pub fn of_binding(Binding { spec, .. }: &'a Binding) -> CallingPhone<'a> {
-        let source = Some(spec.flow.remote.ip());
+        let source = spec.phone_address().map(|address| address.ip());
         CallingPhone { extension: &spec.number, device: &spec.device, source, asserted: None }
     }
 

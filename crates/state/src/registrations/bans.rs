@@ -12,9 +12,7 @@ use crate::event::EventKind;
 use crate::ids::*;
 use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::{
-    AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost, Registrations,
-};
+use crate::registrations::{AuthFailure, AuthFailureKey, AuthFailureReport, FailingHost, Registrations};
 
 /// The window in which failed logins count towards [`FAILED_LOGINS_MAX`].
 const MINUTE_MS: u64 = 60_000;
@@ -58,7 +56,7 @@ impl Registrations {
         }
         let (since, count) = former.map_or((now, 0), |former| (former.since, former.report.count));
         let is_new = former.is_none();
-        if matches!(phone.why, AuthFailureReason::UnknownExtension | AuthFailureReason::WrongPassword) {
+        if phone.why.is_guess() && common.sip_proxy_at(phone.from).is_none() {
             self.count_failed_logins(step, phone.from, phone.count);
         }
         if is_new && self.failures.len() >= AUTH_FAILURES_MAX {
@@ -135,6 +133,7 @@ mod tests {
     use crate::command::Command;
     use crate::config::{ConfigChange, DialRules, Limits, Tenant};
     use crate::fixture::*;
+    use crate::registrations::AuthFailureReason;
     use crate::tables::State;
 
     fn phone(host: u8, user: &str, why: AuthFailureReason, count: u32) -> AuthFailureReport {

@@ -137,6 +137,9 @@ pub struct NewBinding {
     /// The entry of the extension's `logins` whose credentials the REGISTER had. Empty for other phones.
     #[n(210, since = 5)]
     pub login: String,
+    /// `None` if the REGISTER came from the phone itself.
+    #[n(211, since = 7)]
+    pub behind: Option<super::Behind>,
 }
 
 impl NewBinding {

@@ -25,6 +25,46 @@ pub enum AuthFailureReason {
     /// The credentials are right, but the model or firmware is on the deny list.
     #[n(4, since = 4)]
     PhoneDenied,
+    /// The credentials are right, but the address is outside `allowed_networks`.
+    #[n(5, since = 7)]
+    NetworkNotAllowed,
+    /// The phone answers no challenge.
+    #[n(6, since = 7)]
+    NoCredentials,
+    /// Its credentials cannot be read, or are for another realm or algorithm.
+    #[n(7, since = 7)]
+    UnusableCredentials,
+    /// Its credentials keep having a nonce that is not good.
+    #[n(8, since = 7)]
+    StaleCredentials,
+    /// The digest covers another URI than the request has.
+    #[n(9, since = 7)]
+    WrongDigestUri,
+    /// The credentials are right, but the address of record is not theirs.
+    #[n(10, since = 7)]
+    WrongAddress,
+    /// The `Contact` cannot be registered.
+    #[n(11, since = 7)]
+    BadContact,
+    /// The phone keeps asking for too short an expiry.
+    #[n(12, since = 7)]
+    IntervalTooBrief,
+    /// The request requires a SIP extension or a push service that is not offered.
+    #[n(13, since = 7)]
+    UnsupportedExtension,
+    /// The phone keeps repeating a CSeq.
+    #[n(14, since = 7)]
+    OutOfOrder,
+    /// The tenant has as many registrations as its limit allows.
+    #[n(15, since = 7)]
+    RegistrationLimit,
+}
+
+impl AuthFailureReason {
+    /// Whether the failure counts towards a ban.
+    pub fn is_guess(self) -> bool {
+        matches!(self, AuthFailureReason::UnknownExtension | AuthFailureReason::WrongPassword)
+    }
 }
 
 /// A node's report of one phone's failed authentications.

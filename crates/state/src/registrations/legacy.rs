@@ -35,4 +35,6 @@ crate::before_version! { 6:
 crate::before_version! { 7:
     /// The removal of a node also removes its UDP bindings, which another node could serve.
     pub(super) fn removes_udp_bindings_with_node;
+    /// A binding does not say that it is behind a proxy, and a subscription has no path of its own.
+    pub fn omits_proxies;
 }

@@ -9,8 +9,7 @@ use crate::bounds::{SUBSCRIPTIONS_MAX, URI_MAX};
 use crate::config::{Kind, Reference, Resource, ValidationError, check_name};
 use crate::ids::ClusterTime;
 
-/// A SIP subscription (RFC 6665) of a phone to an extension's state. NOTIFY requests follow the current registration of
-/// the subscriber's extension.
+/// A SIP subscription (RFC 6665) of a phone to an extension's state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schema(as = Watch)]
@@ -65,7 +64,31 @@ pub struct Subscription {
     /// Granted time. The seconds that each refresh is good for, or 0 if `until` is exact. Example: `3600`.
     #[n(14, since = 6)]
     pub granted_s: u32,
+    /// Without one, NOTIFY requests follow a registration of the subscriber's extension.
+    #[n(15, since = 7)]
+    #[serde(skip)]
+    pub path: Option<Box<SubscriptionPath>>,
+    /// The phone reads presence only as XPIDF.
+    #[n(16, since = 7)]
+    #[serde(skip)]
+    pub takes_xpidf: bool,
 }
+
+/// The way to a subscriber.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct SubscriptionPath {
+    /// The flow of the last SUBSCRIBE.
+    #[n(1)]
+    pub flow: super::Flow,
+    /// The dialog's route set: the `Record-Route` of the first SUBSCRIBE.
+    #[n(2)]
+    pub routes: Vec<String>,
+    /// The phone was registered over that flow, so its later registrations show where it has moved.
+    #[n(3)]
+    pub is_registered: bool,
+}
+
+const ROUTES_MAX: usize = 16;
 
 /// A SIP event package: `dialog` for call state (BLF, RFC 4235), `messages` for voicemail (MWI, RFC 3842),
 /// `presence` for availability (RFC 3856), or `features` for a phone's DND and forward keys (`as-feature-event`).
@@ -122,7 +145,8 @@ impl Resource for Subscription {
             &self.source,
         ];
         let fits = |text: &&String| text.len() <= URI_MAX && !text.contains(['\r', '\n']);
-        if texts.iter().all(fits) {
+        let routes = self.path.as_ref().map(|path| path.routes.as_slice()).unwrap_or_default();
+        if texts.iter().all(fits) && routes.len() <= ROUTES_MAX && routes.iter().all(|route| fits(&route)) {
             Ok(())
         } else {
             Err(ValidationError::new("contact", reason!(TooLong, "or another header is too long")))

@@ -79,6 +79,8 @@ pub const fn of_resource(kind: Kind) -> Bound {
         | Kind::HepCollector
         | Kind::Retention
         | Kind::DeniedPhone
+        | Kind::Firmware
+        | Kind::SipProxy
         | Kind::StirShaken
         | Kind::DefaultShare
         | Kind::ObjectStore => Bound::Provider,

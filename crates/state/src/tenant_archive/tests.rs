@@ -35,9 +35,9 @@ const TRAVELLING_LISTS: &str = "invoices issuers payment_gateways plans rate_dec
     trunks users";
 /// Those whose rows for the provider stay. Each list of a tenant travels, but for what `selection::travels` leaves out.
 const STAYING_LISTS: &str = "area_codes cdr_feeds crm_templates default_shares denied_phones dunning_policies \
-    exchange_rates handsets hep_collectors identity_providers inner_networks mail_relays number_ranges \
-    number_suppliers object_stores phone_overrides products push_services redirect_services retention sms_gateways \
-    speech_services spend_caps stir_shaken system_prompts webhooks";
+    exchange_rates firmware handsets hep_collectors identity_providers inner_networks mail_relays number_ranges \
+    number_suppliers object_stores phone_overrides products push_services redirect_services retention sip_proxies \
+    sms_gateways speech_services spend_caps stir_shaken system_prompts webhooks";
 
 #[test]
 fn each_table_travels_or_says_why_not() {

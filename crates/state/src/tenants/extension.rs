@@ -218,6 +218,12 @@ pub struct Extension {
     #[n(150, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unlisted: Option<bool>,
+    /// Allowed networks. Up to 100 networks from which its phones may register and call. An emergency call passes
+    /// from anywhere. The list replaces the tenant's, unless it is empty. If omitted, the stored list stays. Example: `["198.51.100.0/24"]`.
+    #[n(270, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<String>>)]
+    pub allowed_networks: Option<Vec<crate::config::Network>>,
 }
 
 /// The entry in [`Extension::refuses`] that matches callers without a number.
@@ -340,6 +346,7 @@ impl Resource for Extension {
         if !(1..=15).contains(&self.number.len()) || !self.number.bytes().all(|b| b.is_ascii_digit()) {
             return Err(ValidationError::new("number", reason!(BadNumber, "is not 1 to 15 digits")));
         }
+        crate::registrations::networks::check(self.allowed_networks.as_deref())?;
         if self.name.len() > DISPLAY_NAME_MAX {
             return Err(ValidationError::new(
                 "name",
@@ -413,6 +420,10 @@ impl Resource for Extension {
             DtmfFallback::complete(self.dtmf_fallback, former.and_then(|one| one.dtmf_fallback));
         self.unlisted = self.unlisted.or_else(|| former?.unlisted).filter(|is_unlisted| *is_unlisted);
         self.complete_reach(former);
+        crate::registrations::networks::complete(
+            &mut self.allowed_networks,
+            former.and_then(|one| one.allowed_networks.as_ref()),
+        );
         let barring = self.call_barring.take().or_else(|| former?.call_barring.clone());
         self.call_barring = barring.filter(|rules| !rules.is_empty());
         let voicemail = self.voicemail.take().or_else(|| former?.voicemail.clone());

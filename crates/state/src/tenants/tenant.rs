@@ -171,6 +171,12 @@ pub struct Tenant {
     #[n(260, since = 6)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phone_transport: Option<PhoneTransport>,
+    /// Allowed networks. Up to 100 networks from which the tenant's phones may register and call. An emergency call passes
+    /// from anywhere. An empty list allows all. If omitted, the stored list stays. Example: `["198.51.100.0/24"]`.
+    #[n(270, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<String>>)]
+    pub allowed_networks: Option<Vec<crate::config::Network>>,
     /// Shares. The most that the tenant may hold of the cluster's shared tables, by the name of the share, in place of
     /// the defaults. Only an operator can change them. If omitted, an existing tenant keeps its shares; an empty object
     /// restores the defaults. Example: `{"voicemail":80000}`.
@@ -298,6 +304,7 @@ impl Default for Tenant {
             default_location: None,
             hold_music: None,
             phone_transport: None,
+            allowed_networks: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,
@@ -337,6 +344,7 @@ impl Resource for Tenant {
 
     fn check(&self) -> Result<(), ValidationError> {
         crate::names::check(self.display_name.as_deref())?;
+        crate::registrations::networks::check(self.allowed_networks.as_deref())?;
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(is_label) {
             return Err(ValidationError::new(
                 "name",
@@ -421,6 +429,10 @@ impl Resource for Tenant {
         self.blocklist = self.blocklist.take().or_else(|| former?.blocklist.clone());
         self.change_blocklist(&[], &[]);
         self.complete_dialling(former);
+        crate::registrations::networks::complete(
+            &mut self.allowed_networks,
+            former.and_then(|one| one.allowed_networks.as_ref()),
+        );
         self.language = self.language.or(former.and_then(|former| former.language));
         let former_speech = former.and_then(|former| former.speech.as_deref());
         self.speech = crate::config::SpeechSettings::completed(self.speech.take(), former_speech);

@@ -50,6 +50,8 @@ fn kept(kind: Kind) -> Kept {
         | Kind::CrmTemplate
         | Kind::DefaultShare
         | Kind::DeniedPhone
+        | Kind::Firmware
+        | Kind::SipProxy
         | Kind::Device
         | Kind::DunningPolicy
         | Kind::ExchangeRate

@@ -72,11 +72,19 @@ fn registration(state: &State, name: &str) -> Option<&'static str> {
     state.find::<Trunk>(TenantId::PROVIDER, name)?.is_registering(state).then_some(status)
 }
 
+/// The status of a registration whose challenge cannot be answered. SIP has no such code.
+pub const UNSUPPORTED_CHALLENGE: u16 = 499;
+
 impl Trunks {
     /// [`crate::trunks::Trunks::registration_failure`] as a sentence.
     pub fn registration_error(&self, common: &Common, trunk: &str) -> Option<String> {
         Some(match self.registration_failure(common, trunk)? {
             408 => "The carrier does not respond.".to_owned(),
+            UNSUPPORTED_CHALLENGE => {
+                "The carrier's challenge asks for a kind of digest that Tandem lacks, such as \
+                qop=auth-int. No password was sent."
+                    .to_owned()
+            }
             status @ (401 | 403 | 407) => {
                 format!("The carrier refuses the user name or password (SIP {status}).")
             }

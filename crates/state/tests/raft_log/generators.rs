@@ -225,6 +225,7 @@ pub(super) fn binding() -> impl Strategy<Value = NewBinding> {
             cseq: cseq % 5,
             q_milli: q % 1020,
             expires,
+            behind: None,
         },
     )
 }

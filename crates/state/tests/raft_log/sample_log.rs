@@ -133,6 +133,7 @@ fn bind(number: &str, transport: Transport, replaces: Option<Revision>) -> Comma
         session: String::new(),
         login: String::new(),
         expires: ClusterTime(90_000),
+        behind: None,
     };
     Command::Bind { node_epoch: NodeEpoch(1), binding, replaces }
 }

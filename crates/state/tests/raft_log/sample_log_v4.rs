@@ -63,6 +63,7 @@ fn push_registration() -> Command {
         granted_s: 0,
         session: String::new(),
         login: String::new(),
+        behind: None,
     };
     let address =
         PushAddress { service: "web".into(), token: "https://push.example/1".into(), keys: "a.b".into() };

@@ -441,6 +441,35 @@ mod tests {
     }
 
     #[test]
+    fn a_notify_follows_the_subscriptions_own_path_unless_the_same_phone_has_registered() {
+        use tandem_state::registrations::SubscriptionPath;
+        let state = state_with_subscription("102");
+        let (own, edge) =
+            (Flow { remote: "198.51.100.2:5060".parse().unwrap(), ..fixture::flow(0) }, "<sip:edge;lr>");
+        let registered = fixture::binding().flow;
+        for (by, source, routes, is_registered, flow) in [
+            ("102", &own, vec![], false, &own),
+            ("101", &own, vec![], false, &own),
+            ("101", &own, vec![], true, &registered),
+            ("101", &own, vec![edge.to_owned()], true, &own),
+            ("101", &registered, vec![edge.to_owned()], true, &registered),
+        ] {
+            let path = Some(Box::new(SubscriptionPath {
+                flow: source.clone(),
+                routes: routes.clone(),
+                is_registered,
+            }));
+            let one = Subscription {
+                by: by.into(),
+                source: source.remote.ip().to_string(),
+                path,
+                ..subscription("102")
+            };
+            assert_eq!(notify::way_to(&state, TenantId(1), &one), Some((flow, &routes[..])), "{one:?}");
+        }
+    }
+
+    #[test]
     fn of_two_phones_with_one_contact_the_subscriber_is_notified() {
         let mut state = state_with_subscription("102");
         let flow = Flow { remote: "198.51.100.2:5060".parse().unwrap(), ..fixture::flow(0) };

@@ -15,24 +15,13 @@ const SUPPORTED: [&str; 2] = ["path", "outbound"];
 /// the transport's idle timeout.
 const FLOW_TIMER_S: &str = "120";
 
-/// Rejects unsupported required extensions, a Path that the phone does not support (RFC 3327 section 5.3: an address of
-/// record must not be routed through a proxy without the phone's knowledge), and flows that are ambiguous or could not
-/// be reached.
+/// Rejects unsupported required extensions, and flows that are ambiguous.
 pub(super) fn refusal(request: &Message, contacts: &[NameAddr<'_>]) -> Option<Plan> {
     let unknown: Vec<&str> = request.values(Header::Require).filter(|tag| !is_supported(tag)).collect();
     if !unknown.is_empty() {
         return Some(Plan::Unsupported { tags: unknown.join(", ") });
     }
-    if request.header(Header::Path).is_some() && !phone_supports(request, "path") {
-        return Some(Plan::Unsupported { tags: "path".to_owned() });
-    }
-    match contacts.iter().filter(|contact| flow_of(request, contact).is_some()).count() {
-        0 => None,
-        // RFC 5626 section 6.
-        1 if keeps_flows(request) => None,
-        1 => Some(refused(439)),
-        _ => Some(refused(400)),
-    }
+    (contacts.iter().filter(|contact| flow_of(request, contact).is_some()).count() > 1).then(|| refused(400))
 }
 
 fn is_supported(tag: &str) -> bool {
@@ -50,13 +39,13 @@ fn keeps_flows(request: &Message) -> bool {
     request.via_count() == 1 || ob_param.is_some()
 }
 
-/// The instance and reg-id of an RFC 5626 contact; `None` for any other. A reg-id is ignored unless the phone supports
-/// `outbound`.
+/// The instance and reg-id of an RFC 5626 contact; `None` for any other. A reg-id is ignored unless both the phone and
+/// the first hop support `outbound`.
 pub(super) fn flow_of<'a>(request: &Message, contact: &NameAddr<'a>) -> Option<(&'a str, u32)> {
     let reg_id =
         contact.param("reg-id")?.parse().ok().filter(|id| (1..super::second_site::REG_ID).contains(id))?;
     let instance = instance_of(contact)?;
-    phone_supports(request, "outbound").then_some((instance, reg_id))
+    (phone_supports(request, "outbound") && keeps_flows(request)).then_some((instance, reg_id))
 }
 
 /// `+sip.instance` without its quotes and brackets.
@@ -71,7 +60,8 @@ pub(super) fn instance_of<'a>(contact: &NameAddr<'a>) -> Option<&'a str> {
 /// Outbound (RFC 5626 section 6).
 pub fn accepted_headers<'a>(request: &'a Message, flow: &Flow) -> Vec<(Header<'static>, &'a str)> {
     let mut headers = vec![(Header::Supported, "path, outbound")];
-    headers.extend(request.headers(Header::Path).map(|path| (Header::Path, path)));
+    let paths = request.headers(Header::Path).filter(|_| phone_supports(request, "path"));
+    headers.extend(paths.map(|path| (Header::Path, path)));
     let Contacts::List(contacts) = request.contacts() else { return headers };
     if contacts.iter().any(|contact| flow_of(request, contact).is_some()) {
         headers.push((Header::Require, "outbound"));

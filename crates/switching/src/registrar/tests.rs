@@ -174,26 +174,31 @@ fn an_unsupported_required_extension_is_listed_in_the_420() {
     let plan_with = |more: &[&str]| planned(&state, 2_000, &register("101", "acme.example", 1, more));
     let unsupported = |tags: &str| Plan::Unsupported { tags: tags.into() };
     assert_eq!(plan_with(&[A, "Require: path, gruu, Outbound, x"]), unsupported("gruu, x"));
-    assert_eq!(
-        plan_with(&[A, "Path: <sip:edge;lr>"]),
-        unsupported("path"),
-        "the phone does not support Path"
+    assert!(
+        matches!(plan_with(&[A, "Path: <sip:edge;lr>"]), Plan::Changes(_)),
+        "a proxy adds Path for any phone"
     );
     assert!(matches!(plan_with(&[A, "Path: <sip:edge;lr>", "Supported: path"]), Plan::Changes(_)));
     assert!(matches!(plan_with(&[A, "Path: <sip:edge;lr>", "Require: path"]), Plan::Changes(_)));
 }
 
 #[test]
-fn a_register_has_one_flow_and_its_first_hop_must_support_outbound() {
+fn a_register_has_one_flow_if_its_first_hop_supports_outbound() {
     let state = state();
     let flow = "Contact: <sip:101@192.0.2.9>;+sip.instance=\"<urn:uuid:1>\";reg-id=1";
     let plan_with = |more: &[&str]| planned(&state, 2_000, &register("101", "acme.example", 1, more));
     assert_eq!(plan_with(&[flow, flow, OUTBOUND]), refusal(400));
     let proxied = "Via: SIP/2.0/UDP 192.0.2.50;branch=z9hG4bKx";
-    assert_eq!(plan_with(&[flow, OUTBOUND, proxied]), refusal(439));
-    assert_eq!(plan_with(&[flow, OUTBOUND, proxied, "Path: <sip:edge;lr;ob>, <sip:first;lr>"]), refusal(439));
-    let kept = plan_with(&[flow, OUTBOUND, proxied, "Path: <sip:edge;lr>, <sip:first;lr;ob>"]);
-    assert!(matches!(kept, Plan::Changes(_)));
+    for (path, is_flow) in [
+        ("X-Path: none", false),
+        ("Path: <sip:edge;lr;ob>, <sip:first;lr>", false),
+        ("Path: <sip:edge;lr>, <sip:first;lr;ob>", true),
+    ] {
+        let request = register("101", "acme.example", 1, &[flow, OUTBOUND, proxied, path]);
+        assert!(matches!(planned(&state, 2_000, &request), Plan::Changes(_)), "{path}");
+        let headers = accepted_headers(&request, &crate::fixture::flow(0));
+        assert_eq!(headers.contains(&(Header::Require, "outbound")), is_flow, "{path}");
+    }
 }
 
 #[test]

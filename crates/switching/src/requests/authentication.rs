@@ -12,7 +12,7 @@ use tandem_sip::message::{Contacts, Message};
 use tandem_sip::method::Method;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{Device, Extension, Token};
-use tandem_state::{AuthFailureReason, NodeId, Party, State, TenantId};
+use tandem_state::{AuthFailureReason, Binding, NodeId, Party, State, TenantId};
 
 use crate::endpoint::quirks;
 use crate::machine::Now;
@@ -43,6 +43,8 @@ pub enum AuthResult {
         /// The nonce was not acceptable: too old, not ours, already used with this count, or for another login.
         stale: bool,
     },
+    /// The password is right, but only the node that has issued the nonce knows whether this is a replay.
+    Unconfirmed(NonceUse),
     /// Reject the request. The phone never learns which part was wrong.
     Refused {
         /// Usually 403.
@@ -63,8 +65,38 @@ pub struct Nonces<'a> {
     pub used: &'a mut UsedNonces,
     /// This node. It cannot know whether another node's nonce was already used there.
     pub node: NodeId,
-    /// The node at which the request has arrived: another one for an emergency call that it has passed on.
-    pub entry: NodeId,
+    pub issuer: IssuerSays,
+}
+
+/// One use of a nonce.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NonceUse {
+    pub issuer: NodeId,
+    pub issued_ms: u64,
+    pub nonce: String,
+    pub username: String,
+    pub count: u32,
+}
+
+impl NonceUse {
+    /// Records the use. False if it is a replay.
+    pub(super) fn record(&self, used: &mut UsedNonces, now: Now) -> bool {
+        let stale_before_ms = now.timestamp().0.saturating_sub(NONCE_MS);
+        used.accept(stale_before_ms, self.issued_ms, &self.nonce, &self.username, self.count)
+    }
+}
+
+/// What another node says about the use of its nonce.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum IssuerSays {
+    #[default]
+    NotAsked,
+    First,
+    Replay,
+    /// The node is down, or did not respond in time.
+    Nothing,
+    /// An emergency call waits for no other node, so only this node's own record counts.
+    Irrelevant,
 }
 
 /// The capacity for used nonces: several times the number of phones that register at one node within [`NONCE_MS`].
@@ -102,7 +134,7 @@ pub fn authenticate(
         return challenged(claim.has_several_offers(state) && is_second);
     };
     if !quirks::digest_uri_matches(credentials.uri, request.request_uri()) {
-        return refused(400, "wrong_uri", None);
+        return refused(400, "wrong_uri", Some(AuthFailureReason::WrongDigestUri));
     }
     let nonce = check(offer.realm, credentials.nonce);
     if nonce == NonceState::Forged {
@@ -117,12 +149,27 @@ pub fn authenticate(
     if !is_valid {
         return refused(403, "wrong_credentials", Some(AuthFailureReason::WrongPassword));
     }
-    if nonces.is_trusted(state, (tenant, extension), credentials, from, request)
-        && nonces.record_use(now, nonce, credentials)
-    {
-        return AuthResult::Authenticated(user(state, tenant, extension));
-    }
-    challenged(true)
+    let (NonceState::Fresh { issued_ms }, Some(count)) = (nonce, credentials.nonce_count()) else {
+        return challenged(true);
+    };
+    let issuer = NodeId(NonceKey::salt_of(credentials.nonce).unwrap_or_default() >> NODE_BITS);
+    let (nonce, username) = (credentials.nonce.to_owned(), credentials.username.to_owned());
+    let used = NonceUse { issuer, issued_ms, nonce, username, count };
+    let is_first = match nonces.issuer {
+        _ if issuer == nonces.node => used.record(nonces.used, now),
+        IssuerSays::NotAsked if !state.nodes.is_down(issuer) => return AuthResult::Unconfirmed(used),
+        IssuerSays::NotAsked | IssuerSays::Nothing => {
+            has_failed_over(state, (tenant, extension), from, request) && used.record(nonces.used, now)
+        }
+        IssuerSays::First => {
+            // This record counts once the issuer is lost.
+            used.record(nonces.used, now);
+            true
+        }
+        IssuerSays::Replay => false,
+        IssuerSays::Irrelevant => used.record(nonces.used, now),
+    };
+    if is_first { AuthResult::Authenticated(user(state, tenant, extension)) } else { challenged(true) }
 }
 
 /// Whether the request has credentials that no nonce would make valid.
@@ -161,40 +208,23 @@ pub fn display_aor(request: &Message) -> String {
     record.split_once(':').map_or(record, |(_, rest)| rest).to_ascii_lowercase()
 }
 
-impl Nonces<'_> {
-    /// Accepts another node's nonce only from a phone that failed over to this node: it must be registered from this
-    /// host, with the same Contact host. An eavesdropper who replays the credentials is challenged again.
-    fn is_trusted(
-        &self,
-        state: &State,
-        (tenant, extension): (TenantId, &Extension),
-        credentials: &Credentials<'_>,
-        from: IpAddr,
-        request: &Message,
-    ) -> bool {
-        let issuer = NonceKey::salt_of(credentials.nonce).map(|salt| salt >> NODE_BITS);
-        if [self.node, self.entry].iter().any(|node| issuer == Some(salt(*node, 0) >> NODE_BITS)) {
-            return true;
-        }
-        let host = |uri: &str| Uri::parse(uri).ok().map(|uri| uri.host.to_ascii_lowercase());
-        let contact = match request.contacts() {
-            Contacts::Star => None,
-            Contacts::List(contacts) => contacts.first().and_then(|contact| host(contact.uri)),
-        };
-        state.registrations.bindings_of(tenant, &extension.number).any(|binding| {
-            let is_there = contact.is_none() || host(&binding.spec.contact) == contact;
-            is_there && binding.spec.flow.remote.ip() == from
-        })
-    }
-
-    /// Records one use of a nonce. False if the nonce has expired or this use is a replay.
-    fn record_use(self, now: Now, nonce: NonceState, credentials: &Credentials<'_>) -> bool {
-        let (NonceState::Fresh { issued_ms }, Some(nc)) = (nonce, credentials.nonce_count()) else {
-            return false;
-        };
-        let stale_before_ms = now.timestamp().0.saturating_sub(NONCE_MS);
-        self.used.accept(stale_before_ms, issued_ms, credentials.nonce, credentials.username, nc)
-    }
+/// A lost node's nonce is good only from a phone that is registered from this host, with the same Contact host. An
+/// eavesdropper who replays the credentials is challenged again.
+fn has_failed_over(
+    state: &State,
+    (tenant, extension): (TenantId, &Extension),
+    from: IpAddr,
+    request: &Message,
+) -> bool {
+    let host = |uri: &str| Uri::parse(uri).ok().map(|uri| uri.host.to_ascii_lowercase());
+    let contact = match request.contacts() {
+        Contacts::Star => None,
+        Contacts::List(contacts) => contacts.first().and_then(|contact| host(contact.uri)),
+    };
+    state.registrations.bindings_of(tenant, &extension.number).any(|Binding { spec, .. }| {
+        let is_there = contact.is_none() || host(&spec.contact) == contact;
+        is_there && spec.phone_address().unwrap_or(spec.flow.remote).ip() == from
+    })
 }
 
 /// Verifies the digest. An unknown user is checked against dummy digests, so that both cases take the same work.

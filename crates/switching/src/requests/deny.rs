@@ -3,9 +3,9 @@
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
-use tandem_state::{AuthFailureReason, CallDirection, Cause, Command, Party, RefusedCall};
+use tandem_state::{CallDirection, Cause, Party, RefusedCall};
 
-use super::authentication::{User, display_aor};
+use super::authentication::User;
 use super::response::Answer;
 use super::{Output, RequestHandler};
 use crate::context::NodeContext;
@@ -22,25 +22,6 @@ impl RequestHandler {
         let reason = rule.reason.replace('\\', "\\\\").replace('"', "\\\"");
         let answer = Answer { reason: Some("Phone Model or Firmware Not Allowed"), ..Answer::of(403) };
         Some(answer.with(Header::Warning, format!("399 {} \"{reason}\"", user.domain)))
-    }
-
-    /// Sends the refusal of a REGISTER, and reports the phone for the list of failed registrations.
-    pub(super) fn deny_registration(
-        &mut self,
-        ctx: &NodeContext<'_>,
-        user: &User,
-        request: Request,
-        answer: Answer,
-    ) {
-        let sender = (request.flow.remote.ip(), display_aor(&request.message));
-        let user_agent = request.message.header(Header::UserAgent).unwrap_or_default();
-        let (now_ms, why) = (ctx.now.steady_ms, AuthFailureReason::PhoneDenied);
-        let report = self.failed_logins.refused(now_ms, sender, Some(user.tenant), why, user_agent);
-        self.answer(request, answer);
-        if let Some(phone) = report {
-            let command = Command::ReportAuthFailures { node_epoch: ctx.epoch(), phones: vec![phone] };
-            self.emit(Output::Propose(Box::new(command)));
-        }
     }
 
     /// Refuses the INVITE of a denied phone with a CDR, unless it is an emergency call. Returns any other INVITE.

@@ -57,6 +57,8 @@ struct ReportState {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct LoginSource<'a> {
     pub(crate) from: SocketAddr,
+    /// The address is that of a listed server for many users, so only the account tells senders apart.
+    pub(crate) is_shared: bool,
     pub(crate) call_id: &'a str,
     pub(crate) account: Option<(TenantId, &'a str)>,
 }
@@ -76,8 +78,12 @@ impl LoginSource<'_> {
         let Some((tenant, number)) = self.account else { return SourceKind::Unknown };
         let seen =
             state.registrations.bindings_of(tenant, number).map(|binding| &binding.spec).filter_map(|spec| {
-                let remote = crate::endpoint::relay::address_behind(&spec.path).unwrap_or(spec.flow.remote);
-                let is_itself = remote == self.from || spec.call_id == self.call_id;
+                let relayed = crate::endpoint::relay::address_behind(&spec.path);
+                let remote = relayed.or(spec.phone_address()).unwrap_or(spec.flow.remote);
+                // All phones behind a proxy have its port.
+                let has_own_port =
+                    !self.is_shared && spec.behind != Some(tandem_state::registrations::Behind::Unlisted);
+                let is_itself = (has_own_port && remote == self.from) || spec.call_id == self.call_id;
                 let is_near = remote.ip() == self.from.ip();
                 is_near.then_some(if is_itself { SourceKind::RegisteredPhone } else { SourceKind::SameHost })
             });
@@ -115,6 +121,9 @@ impl FailedLogins {
         match source.kind(state) {
             SourceKind::RegisteredPhone => false,
             SourceKind::SameHost => has_credentials && is_throttled(source.host_account_key()),
+            SourceKind::Unknown if source.is_shared => {
+                has_credentials && is_throttled(source.host_account_key())
+            }
             SourceKind::Unknown if state.registrations.is_banned(source.from.ip(), now.1) => true,
             SourceKind::Unknown => {
                 has_credentials
@@ -173,9 +182,7 @@ impl FailedLogins {
         if self.refused.len() >= ENTRIES_MAX {
             self.refused.clear();
         }
-        // Denials are counted apart, because they do not lead to a ban.
-        let is_denied = why == AuthFailureReason::PhoneDenied;
-        let reports = self.refused.entry(hash_of((from, &user, is_denied))).or_default();
+        let reports = self.refused.entry(hash_of((from, &user, std::mem::discriminant(&why)))).or_default();
         reports.unreported = reports.unreported.saturating_add(1);
         let is_due = reports.unreported >= REPORT_AFTER_FAILURES
             || reports.at_ms.is_none_or(|at_ms| now_ms.saturating_sub(at_ms) >= REPORT_INTERVAL_MS);
@@ -207,6 +214,7 @@ mod tests {
     fn source(host: u8, account: &str) -> LoginSource<'_> {
         LoginSource {
             from: ([192, 0, 2, host], 5060).into(),
+            is_shared: false,
             call_id: "x",
             account: Some((TenantId(1), account)),
         }
@@ -266,7 +274,7 @@ mod tests {
         fixture::apply(&mut state, 1_000, bind);
         let at = |port, call_id| {
             let from = SocketAddr::new(spec.flow.remote.ip(), port);
-            LoginSource { from, call_id, account: Some((TenantId(1), "101")) }
+            LoginSource { from, is_shared: false, call_id, account: Some((TenantId(1), "101")) }
         };
         for _ in 0..FREE_FAILURES {
             assert!(!is_dropped(&failed_logins, &state, 1_000, at(9, "x")));

@@ -2,11 +2,14 @@
 //! pacer has room.
 
 use tandem_sip::header::Header;
+use tandem_state::AuthFailureReason;
 
+use super::authentication::User;
 use super::register_task::{Granted, RegisterTask, accepted, may_be_outdated, with_capabilities};
 use super::{Output, RequestHandler};
 use crate::context::NodeContext;
 use crate::endpoint::Request;
+use crate::endpoint::sender::Sender;
 use crate::metric::Count;
 use crate::registrar::{self, Change, Login, Plan, Source, push};
 use crate::requests::register_pacing::PacerDecision;
@@ -37,26 +40,37 @@ impl RequestHandler {
         ) {
             Plan::Changes(changes) => changes,
             Plan::Unsupported { tags } => {
-                return self.answer(request, Answer::of(420).with(Header::Unsupported, tags));
-            }
-            Plan::Refused { status: status @ push::UNSUPPORTED_SERVICE, .. } => {
-                let offered = push::capabilities(ctx.view, |_| true);
-                return self.answer(request, with_capabilities(Answer::of(status), offered));
-            }
-            // This may be the retransmission of a request that a lost node has committed, but not answered.
-            Plan::Refused { status: 500, .. } => {
-                return self.answer(request, Answer::of(500).with(Header::RetryAfter, "1"));
+                return self.refuse_registration(
+                    ctx,
+                    &user,
+                    request,
+                    Answer::of(420).with(Header::Unsupported, tags),
+                );
             }
             Plan::Refused { status, min_expires_s } => {
-                let min = min_expires_s.map(|seconds| seconds.to_string());
-                return self.answer(request, Answer::of(status).with_optional(Header::MinExpires, min));
+                let answer = match status {
+                    push::UNSUPPORTED_SERVICE => {
+                        with_capabilities(Answer::of(status), push::capabilities(ctx.view, |_| true))
+                    }
+                    // This may be the retransmission of a request that a lost node has committed, but not answered.
+                    500 => Answer::of(500).with(Header::RetryAfter, "1"),
+                    _ => Answer::of(status)
+                        .with_optional(Header::MinExpires, min_expires_s.map(|min| min.to_string())),
+                };
+                return self.refuse_registration(ctx, &user, request, answer);
             }
         };
+        self.setbacks
+            .forget(Sender::of(ctx.view, &request.flow, &request.message).address().ip(), &request.message);
         // A denied phone may still remove its bindings.
         if changes.iter().any(|change| matches!(change, Change::Bind { .. } | Change::Refresh { .. }))
             && let Some(answer) = self.denial(ctx, &user, &request.message)
         {
-            return self.deny_registration(ctx, &user, request, answer);
+            self.answer(request.clone(), answer);
+            return self.list_refusal(ctx, Some(user.tenant), &request, AuthFailureReason::PhoneDenied);
+        }
+        if registrar::exceeds_tenants_limit(ctx.view, &self.config.registrar_limits, &user, &changes) {
+            self.list_refusal(ctx, Some(user.tenant), &request, AuthFailureReason::RegistrationLimit);
         }
         let is_refresh = |change: &Change| matches!(change, Change::Refresh { .. });
         if !may_be_outdated(&request.message, &changes) && changes.iter().all(is_refresh) {
@@ -77,6 +91,26 @@ impl RequestHandler {
             }
             Err(retry_after_s) => self.answer(request, Answer::retry_later(retry_after_s)),
         }
+    }
+
+    fn refuse_registration(&mut self, ctx: &NodeContext<'_>, user: &User, request: Request, answer: Answer) {
+        let (why, is_final) = match answer.status {
+            403 => (AuthFailureReason::WrongAddress, true),
+            420 | push::UNSUPPORTED_SERVICE => (AuthFailureReason::UnsupportedExtension, true),
+            423 => (AuthFailureReason::IntervalTooBrief, false),
+            500 => (AuthFailureReason::OutOfOrder, false),
+            _ => (AuthFailureReason::BadContact, true),
+        };
+        if is_final {
+            self.setbacks.forget(
+                Sender::of(ctx.view, &request.flow, &request.message).address().ip(),
+                &request.message,
+            );
+            self.list_refusal(ctx, Some(user.tenant), &request, why);
+        } else {
+            self.note_setback(ctx, (user.tenant, &user.party.number), &request, why);
+        }
+        self.answer(request, answer);
     }
 
     /// Under overload, defers a REGISTER that needs a Raft log entry before spending work on authentication. Requests

@@ -8,13 +8,13 @@ use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::config::conditional::ConditionalChanges;
 use tandem_state::config::{ConfigChange, EventPackage, Subscription};
-use tandem_state::registrations::legacy;
+use tandem_state::registrations::{SubscriptionPath, legacy};
 use tandem_state::{Command, Refusal, TenantId};
 
 use super::{Output as HandlerOutput, RequestHandler};
 use crate::coarse_expiry;
 use crate::context::NodeContext;
-use crate::endpoint::Request;
+use crate::endpoint::{Request, nat};
 use crate::features::settings;
 use crate::presence::blf;
 use crate::presence::feature_keys::{self, KeyPress};
@@ -75,6 +75,9 @@ impl RequestHandler {
         if !legacy::omits_subscriber_address(known.view) {
             planned.subscription.source = request.flow.remote.ip().to_string();
         }
+        if !legacy::omits_proxies(known.view) {
+            keep_path(known, &user, &request, &mut planned.subscription);
+        }
         planned.keep_if_unchanged(known, user.tenant);
         match self.ask_pacer(|intake| intake.acquire(known.now.steady_ms, known.local.random())) {
             Ok(()) => {
@@ -82,6 +85,25 @@ impl RequestHandler {
             }
             Err(retry_after_s) => self.answer(request, Answer::retry_later(retry_after_s)),
         }
+    }
+}
+
+/// A refresh changes the flow, but not the route set (RFC 3261 section 12.2.2).
+fn keep_path(known: &NodeContext<'_>, user: &User, request: &Request, subscription: &mut Subscription) {
+    let message = &request.message;
+    let flow = nat::request_flow(&request.flow, message, &subscription.contact);
+    let routes = match subscription.path.take() {
+        Some(path) => path.routes,
+        None => message.values(Header::RecordRoute).map(str::to_owned).collect(),
+    };
+    let mut bindings = known.view.registrations.bindings_of(user.tenant, &user.party.number);
+    let is_registered =
+        bindings.any(|binding| binding.spec.behind.is_none() && binding.spec.flow.remote == flow.remote);
+    subscription.path = Some(Box::new(SubscriptionPath { flow, routes, is_registered }));
+    if message.to().tag().is_none() {
+        let accepts =
+            |kind: &str| message.values(Header::Accept).any(|one| one.to_ascii_lowercase().starts_with(kind));
+        subscription.takes_xpidf = accepts(blf::bodies::XPIDF) && !accepts(blf::bodies::PIDF);
     }
 }
 
@@ -158,6 +180,8 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         event_id: event_id(request).filter(|_| !legacy::omits_event_id(known.view)).unwrap_or_default(),
         source: String::new(),
         granted_s,
+        path: None,
+        takes_xpidf: false,
     };
     Ok(PlannedSubscription { subscription, expires_s, trigger: Trigger::Subscribed, is_unchanged: false })
 }

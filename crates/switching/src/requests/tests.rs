@@ -3,8 +3,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use super::*;
 use crate::endpoint::dialog::DialogId;
 use crate::fixture::{self, Node, apply, flow, register};
+use crate::requests::authentication::salt;
 use crate::requests::task;
-use tandem_sip::digest::{Algorithm, ClientCredentials, ServerChallenge, ha1_md5};
+use tandem_sip::digest::{Algorithm, ClientCredentials, ServerChallenge, challenge, ha1_md5};
 use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::config::{ConfigChange, DialRules, Tenant, Trunk};
@@ -16,6 +17,7 @@ mod explained;
 mod logins;
 mod overload;
 mod phones;
+mod proxies;
 mod teams;
 
 /// A request handler on node 1, with its context.

@@ -85,7 +85,7 @@ fn phone_of_invite<'a>(
     CallingPhone {
         extension,
         device: device.map_or("", String::as_str),
-        source: Some(crate::endpoint::relay::origin(view, flow, invite).remote.ip()),
+        source: crate::endpoint::sender::Sender::of(view, flow, invite).phone().map(|address| address.ip()),
         asserted: None,
     }
 }

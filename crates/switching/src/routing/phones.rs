@@ -53,7 +53,10 @@ fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) ->
     for binding in bindings {
         let Some(mut target) = target(state, here, binding) else { continue };
         let mut known = first_bindings.iter().zip(&mut phones);
-        match known.find(|(first, phone)| first.is_same_phone(binding) || share_a_socket(phone, &target)) {
+        match known.find(|(first, phone)| {
+            first.is_same_phone(binding)
+                || (is_direct(first) && is_direct(binding) && share_a_socket(phone, &target))
+        }) {
             Some((_, phone)) => phone.fallbacks.push(target),
             None => {
                 target.push = push::of_binding(state, binding);
@@ -69,10 +72,13 @@ fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) ->
     phones
 }
 
-/// Two bindings with the same remote socket are one phone that registered twice, unless they are behind a proxy.
+fn is_direct(binding: &Binding) -> bool {
+    binding.spec.path.is_empty() && binding.spec.behind.is_none()
+}
+
+/// Two direct bindings with the same remote socket are one phone that registered twice.
 fn share_a_socket(one: &Target, other: &Target) -> bool {
-    let is_direct = one.path.is_empty() && other.path.is_empty();
-    is_direct && (one.flow.transport, one.flow.remote) == (other.flow.transport, other.flow.remote)
+    (one.flow.transport, one.flow.remote) == (other.flow.transport, other.flow.remote)
 }
 
 /// `None` if the phone's connection was on a node that is down. The phone is unreachable until it reconnects.
@@ -134,6 +140,7 @@ mod tests {
             session: String::new(),
             login: String::new(),
             expires: tandem_state::ClusterTime(9_000_000),
+            behind: None,
         };
         apply(state, 2_000, Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None });
     }

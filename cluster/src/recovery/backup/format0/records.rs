@@ -74,13 +74,13 @@ structs! {
     }
     Binding { spec, revision, since }
     NewBinding { tenant, number, key, contact, flow, path, call_id, cseq, q_milli, user_agent, expires; device,
-        uses_sha256, granted_s, session, login }
+        uses_sha256, granted_s, session, login, behind }
     Flow { node, transport, local, remote, connection }
     Tenant {
         name, domain, timezone, currency, limits, dial_rules; account, reseller, recording, brand, language, speech,
         domain_aliases, shared_hosts, old_provisioning,
         outside_prefix, local_dialing, outbound_rules, fallback_trunk, staged, moving,
-        display_name, hold_music, phone_transport,
+        display_name, hold_music, phone_transport, allowed_networks,
         main_number, default_location, feature_codes, blocklist, caller_ids, account_codes, shares
     }
     Limits {

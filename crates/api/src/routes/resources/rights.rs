@@ -63,6 +63,8 @@ served! {
     CrmTemplate: read Operator, write Operator, body JSON;
     DefaultShare: read Operator, write Operator, body JSON;
     DeniedPhone: read Operator, write Operator, body JSON;
+    Firmware: read Operator, write Operator, body JSON;
+    SipProxy: read Operator, write Operator, body JSON;
     DunningPolicy: read Operator, write Operator, body JSON;
     AreaCode: read Operator, write Operator, body JSON;
     ExchangeRate: read Operator, write Operator, body JSON;

@@ -270,7 +270,7 @@ const REGISTRATIONS: &[Event] = &[
     (
         "registration.refused",
         "A phone failed authentication or is on the deny list, for the first time or after at least 10 minutes \
-         without a failure. `cause` is `unknown_domain`, `unknown_extension`, `wrong_password` or `phone_denied`.",
+         without a failure. `cause` is the `why` of a failed registration, such as `wrong_password`.",
         &["user", "address", "cause"],
     ),
     ("ban.added", "Tandem banned a host after too many failed logins.", &["address"]),

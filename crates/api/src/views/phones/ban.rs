@@ -19,7 +19,9 @@ pub struct AuthFailureView {
     pub user: String,
     /// Source address. The IP address and port that the request came from. Example: `"192.0.2.10:5060"`.
     pub from: String,
-    /// Reason. `unknown_domain`, `unknown_extension`, `wrong_password` or `phone_denied`.
+    /// Reason. `unknown_domain`, `unknown_extension`, `wrong_password`, `phone_denied`, `network_not_allowed`,
+    /// `no_credentials`, `unusable_credentials`, `stale_credentials`, `wrong_digest_uri`, `wrong_address`, `bad_contact`,
+    /// `interval_too_brief`, `unsupported_extension`, `out_of_order` or `registration_limit`.
     /// Example: `"wrong_password"`.
     pub why: String,
     /// Remedy. How to fix the problem.
@@ -87,6 +89,39 @@ fn advice(why: AuthFailureReason) -> &'static str {
         }
         AuthFailureReason::PhoneDenied => {
             "the provider does not allow this model or firmware; update the firmware, or replace the phone"
+        }
+        AuthFailureReason::NetworkNotAllowed => {
+            "the password is right, but this address is not in `allowed_networks`; add it, or change the stolen password"
+        }
+        AuthFailureReason::NoCredentials => {
+            "the phone sends no password; enter one on the phone, and check that its firewall passes responses"
+        }
+        AuthFailureReason::UnusableCredentials => {
+            "the phone answers with another realm or kind of digest; clear its realm, or give the extension `auth: md5`"
+        }
+        AuthFailureReason::StaleCredentials => {
+            "the phone's answers have old nonces, or come from changing addresses; restart it, or use TCP"
+        }
+        AuthFailureReason::WrongDigestUri => {
+            "the digest is for another URI than the request; stop the router's SIP ALG or the proxy from rewriting it"
+        }
+        AuthFailureReason::WrongAddress => {
+            "the phone registers another user than its login's; set its user name to the extension's number"
+        }
+        AuthFailureReason::BadContact => {
+            "the phone's Contact header is not valid; switch off the router's SIP ALG, or update the firmware"
+        }
+        AuthFailureReason::IntervalTooBrief => {
+            "the phone insists on a short registration; set its expiry to at least 30 seconds"
+        }
+        AuthFailureReason::UnsupportedExtension => {
+            "the phone requires a SIP extension or push service that is not offered; switch that off on the phone"
+        }
+        AuthFailureReason::OutOfOrder => {
+            "the phone repeats its Call-ID with an old CSeq; update its firmware, or wait for its registration to expire"
+        }
+        AuthFailureReason::RegistrationLimit => {
+            "the tenant has all the registrations that it may have; raise `limits.registrations`"
         }
         AuthFailureReason::WrongPassword => {
             "the password is wrong; set the extension's SIP password on the phone"

@@ -63,6 +63,11 @@ impl Network {
         self.bits < if self.address.is_ipv4() { 8 } else { 16 }
     }
 
+    /// Whether its text would be read back as this network.
+    pub(crate) fn is_well_formed(&self) -> bool {
+        self.bits <= if self.address.is_ipv4() { 32 } else { 128 } && self.host_bits_are_zero()
+    }
+
     /// Whether all host bits are zero.
     pub(super) fn host_bits_are_zero(&self) -> bool {
         match self.address {

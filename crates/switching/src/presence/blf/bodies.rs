@@ -94,6 +94,25 @@ pub(super) fn pidf(domain: &str, number: &str, is_available: bool, is_on_call: b
     )
 }
 
+pub(crate) const PIDF: &str = "application/pidf+xml";
+pub(crate) const XPIDF: &str = "application/xpidf+xml";
+
+/// The same in the older XPIDF, which Poly phones ask for.
+pub(super) fn xpidf(domain: &str, number: &str, is_available: bool, is_on_call: bool) -> String {
+    let uri = xml_escape(&format!("sip:{number}@{domain}")).into_owned();
+    let (status, substatus) = match (is_available, is_on_call) {
+        (_, true) => ("inuse", "onthephone"),
+        (true, false) => ("open", "online"),
+        (false, false) => ("closed", "offline"),
+    };
+    format!(
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\r\n<presence><presentity uri=\"{uri};method=SUBSCRIBE\"/>\
+         <atom id=\"{}\"><address uri=\"{uri}\"><status status=\"{status}\"/>\
+         <msnsubstatus substatus=\"{substatus}\"/></address></atom></presence>\r\n",
+        xml_escape(number)
+    )
+}
+
 /// The message summary of a mailbox for the extension `by`: its new and old voicemail counts. A former member whose
 /// subscription has not expired yet sees none.
 pub(crate) fn messages(state: &State, tenant: TenantId, domain: &str, by: &str, mailbox: &str) -> String {

@@ -14,7 +14,7 @@ use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
 use crate::features::settings;
-use crate::presence::{feature_keys, flow_from};
+use crate::presence::{feature_keys, flow_of};
 use crate::routing::{self, feature_codes};
 
 /// A NOTIFY and the flow to send it on.
@@ -39,7 +39,7 @@ pub struct NotifyParams<'a> {
     pub expires: ClusterTime,
 }
 
-/// Builds the next NOTIFY. `None` if another node must send it, or if the phone is not registered.
+/// Builds the next NOTIFY. `None` if another node must send it, or if there is no way to the phone.
 pub fn build_notify(
     ctx: &NodeContext<'_>,
     busy: &BusyExtensions,
@@ -48,8 +48,8 @@ pub fn build_notify(
 ) -> Option<Notify> {
     let NotifyParams { tenant, subscription, subscribe_flow, cseq, version, expires } = params;
     let (view, now) = (ctx.view, ctx.now.cluster);
-    let binding = binding_of(view, tenant, subscription)?;
-    let flow = subscribe_flow.cloned().or_else(|| flow_from(ctx, binding))?;
+    let (stored_flow, routes) = way_to(view, tenant, subscription)?;
+    let flow = subscribe_flow.cloned().or_else(|| flow_of(ctx, stored_flow))?;
     let sent_by = routing::sent_by(view, &flow);
     let domain = &view.tenant(tenant)?.domain;
     let left_s = expires.since_ms(now) / 1_000;
@@ -85,11 +85,19 @@ pub fn build_notify(
         EventPackage::Presence => {
             let is_available = is_reachable(view, tenant, &subscription.of);
             let is_connected = busy.legs(view, &extension_key).any(|leg| is_connected(view, leg));
-            (
-                "presence",
-                "application/pidf+xml",
-                bodies::pidf(domain, &subscription.of, is_available && !is_dnd, is_connected),
-            )
+            let is_available = is_available && !is_dnd;
+            match subscription.takes_xpidf {
+                true => (
+                    "presence",
+                    bodies::XPIDF,
+                    bodies::xpidf(domain, &subscription.of, is_available, is_connected),
+                ),
+                false => (
+                    "presence",
+                    bodies::PIDF,
+                    bodies::pidf(domain, &subscription.of, is_available, is_connected),
+                ),
+            }
         }
         EventPackage::Features => feature_keys::notification(view, tenant, &subscription.of)?,
         EventPackage::Messages => (
@@ -109,7 +117,7 @@ pub fn build_notify(
         &sent_by,
         &branch,
     );
-    let request = binding.spec.path.iter().fold(request, |request, hop| request.header(Header::Route, hop));
+    let request = routes.iter().fold(request, |request, hop| request.header(Header::Route, hop));
     let local = format!("{};tag={}", subscription.local, subscription.id);
     let message = request
         .max_forwards(70)
@@ -133,8 +141,21 @@ pub(crate) fn contact(state: &State, subscription: &Subscription, flow: &Flow) -
     }
 }
 
-/// The subscriber's binding: the one whose Contact has the same host and port, or else the extension's latest. Among
-/// several, the subscription's source address decides.
+/// The flow and the routes of a NOTIFY. The subscription's own are as old as its last refresh, so the same phone's
+/// registration comes first: it follows a failover, a new connection and a new NAT mapping.
+pub(super) fn way_to<'a>(
+    state: &'a State,
+    tenant: TenantId,
+    subscription: &'a Subscription,
+) -> Option<(&'a Flow, &'a [String])> {
+    let (binding, own) = (binding_of(state, tenant, subscription), subscription.path.as_deref());
+    let flow = binding.map(|binding| &binding.spec.flow).or(own.map(|own| &own.flow))?;
+    let routes = own.map(|own| &own.routes).filter(|routes| !routes.is_empty());
+    Some((flow, routes.or(binding.map(|binding| &binding.spec.path)).map_or(&[], Vec::as_slice)))
+}
+
+/// The subscriber's binding: the one whose Contact has the same host and port. Among several, the subscription's source
+/// address decides. A phone that was registered may have changed its Contact, so the extension's latest comes next.
 pub(super) fn binding_of<'a>(
     state: &'a State,
     tenant: TenantId,
@@ -142,12 +163,17 @@ pub(super) fn binding_of<'a>(
 ) -> Option<&'a Binding> {
     let host_port = |uri: &str| Uri::parse(uri).ok().map(|uri| (uri.host.to_ascii_lowercase(), uri.port));
     let there = host_port(&subscription.contact);
-    let bound = || state.registrations.bindings_of(tenant, &subscription.by);
     let source = subscription.source.parse::<std::net::IpAddr>().ok();
+    let was_registered =
+        subscription.path.as_ref().is_none_or(|own| own.is_registered && own.routes.is_empty());
+    let bound = || {
+        let all = state.registrations.bindings_of(tenant, &subscription.by);
+        all.filter(move |binding| was_registered || Some(binding.spec.flow.remote.ip()) == source)
+    };
     let same = bound()
         .filter(|binding| there.is_some() && host_port(&binding.spec.contact) == there)
         .min_by_key(|binding| Some(binding.spec.flow.remote.ip()) != source);
-    let found = same.or_else(|| bound().max_by_key(|binding| binding.revision))?;
+    let found = same.or_else(|| bound().filter(|_| was_registered).max_by_key(|binding| binding.revision))?;
     // The phone may have a flow at another site.
     let is_up = |binding: &&Binding| state.nodes.is_flow_up(&binding.spec.flow);
     let others = std::iter::once_with(bound).flatten().filter(|binding| binding.is_same_phone(found));

@@ -6,7 +6,7 @@
 use tandem_state::config::Subscription;
 use tandem_state::{NodeId, State, TenantId};
 
-use super::notify::binding_of;
+use super::notify::way_to;
 
 /// The subscriptions that one slice visits.
 const SLICE: usize = 100;
@@ -31,8 +31,8 @@ impl Orphans {
     pub fn next_slice(&mut self, now: &State) -> Option<Vec<(TenantId, String)>> {
         let from = self.next.take()?;
         let is_orphaned = |tenant: TenantId, subscription: &Subscription| {
-            binding_of(now, tenant, subscription)
-                .is_some_and(|binding| self.lost.contains(&now.nodes.holder_of(&binding.spec.flow)))
+            way_to(now, tenant, subscription)
+                .is_some_and(|(flow, _)| self.lost.contains(&now.nodes.holder_of(flow)))
         };
         let mut rows = now.config().watches.range(from..);
         let slice = rows.by_ref().take(SLICE).filter(|((tenant, _), one)| is_orphaned(*tenant, one));

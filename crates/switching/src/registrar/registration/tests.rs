@@ -297,6 +297,7 @@ fn nat_is_detected_by_a_contact_that_differs_from_the_source_address() {
             session: String::new(),
             login: String::new(),
             expires: tandem_state::ClusterTime(0),
+            behind: None,
         };
         Connectivity::of(&Binding { spec, revision: Revision(1), since: tandem_state::ClusterTime(0) })
     };

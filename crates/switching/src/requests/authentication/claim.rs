@@ -212,7 +212,8 @@ impl<'a> Claim<'a> {
         let Some((tenant, number)) = self.account() else { return false };
         let user_agent = self.request.header(Header::UserAgent).unwrap_or_default();
         let is_same_phone = |binding: &NewBinding| {
-            binding.flow.remote.ip() == from && user_agent.starts_with(&binding.user_agent)
+            binding.phone_address().unwrap_or(binding.flow.remote).ip() == from
+                && user_agent.starts_with(&binding.user_agent)
         };
         state
             .registrations

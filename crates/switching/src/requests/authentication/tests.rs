@@ -46,7 +46,7 @@ fn check_at(state: &State, node: NodeId, used: &mut UsedNonces, request: &Messag
     let claim = Claim::of(state, request);
     authenticate(
         state,
-        Nonces { key: &key(), used, node, entry: node },
+        Nonces { key: &key(), used, node, issuer: IssuerSays::Nothing },
         now(NOW_MS),
         flow(0).remote.ip(),
         &claim,
@@ -212,7 +212,11 @@ fn credentials_for_another_uri_get_400_for_any_user() {
         let text = String::from_utf8(of_acme("101", password).bytes().to_vec()).unwrap();
         let moved = text.replace("uri=\"sip:acme.example\"", "uri=\"sip:102@acme.example\"");
         assert_ne!(text, moved);
-        let refused = AuthResult::Refused { status: 400, reason: "wrong_uri", why: None };
+        let refused = AuthResult::Refused {
+            status: 400,
+            reason: "wrong_uri",
+            why: Some(AuthFailureReason::WrongDigestUri),
+        };
         assert_eq!(check(&Message::parse(moved.into()).unwrap()), refused);
     }
 }
@@ -274,7 +278,7 @@ fn a_flood_from_one_phone_leaves_calls_for_the_others_and_uses_the_rest() {
 }
 
 #[test]
-fn another_nodes_nonce_is_accepted_only_from_a_phone_registered_from_that_host() {
+fn a_lost_nodes_nonce_is_accepted_only_from_a_phone_registered_from_that_host() {
     let made = key().issue(at("acme.example"), NOW_MS, salt(NodeId(2), u64::MAX));
     let contact = "Contact: <sip:101@192.0.2.1>";
     let signed_register = register_with_credentials(
@@ -315,6 +319,7 @@ fn another_nodes_nonce_is_accepted_only_from_a_phone_registered_from_that_host()
         session: String::new(),
         login: String::new(),
         expires: tandem_state::ClusterTime(9_000_000),
+        behind: None,
     };
     let bind =
         tandem_state::Command::Bind { node_epoch: tandem_state::NodeEpoch(1), binding, replaces: None };

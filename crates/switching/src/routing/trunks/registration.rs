@@ -328,6 +328,9 @@ impl TrunkRegistration {
             401 | 407 if self.accept_challenge(response, status == 407) => {
                 self.phase = Phase::Due { at_ms: 0 }
             }
+            401 | 407 if !self.is_ending && has_only_unsupported_challenges(response) => {
+                self.fail(ctx, tandem_state::trunks::UNSUPPORTED_CHALLENGE, None)
+            }
             423 if self.accept_min_expires(response) => self.refresh(),
             _ if self.is_ending && matches!(self.phase, Phase::Due { .. }) => {}
             200..=299 if self.is_asking() => self.on_answer(ctx, Some(response)),
@@ -403,6 +406,14 @@ fn retry_after_ms(response: &Message) -> Option<u64> {
     let value = response.header(Header::RetryAfter)?.trim();
     let seconds: u64 = value.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()?;
     Some(seconds.saturating_mul(1_000).clamp(REFRESH_MIN_MS, REJECTED_RETRY_MAX_MS))
+}
+
+fn has_only_unsupported_challenges(response: &Message) -> bool {
+    let mut all = response
+        .headers(Header::WwwAuthenticate)
+        .chain(response.headers(Header::ProxyAuthenticate))
+        .peekable();
+    all.peek().is_some() && all.all(|value| ServerChallenge::parse(value).is_err())
 }
 
 #[cfg(test)]
