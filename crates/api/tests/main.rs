@@ -37,6 +37,7 @@ mod password_links;
 mod payments;
 mod people;
 mod provision;
+mod provision_adapters;
 mod quality_reports;
 mod queue_reports;
 mod reconciliation;

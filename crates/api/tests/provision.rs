@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use crate::node::Node;
 use serde_json::{Value, json};
 
-const MAC: &str = "001565aabbcc";
+pub(crate) const MAC: &str = "001565aabbcc";
 
 async fn with_phone(vendor: &str) -> Node {
     let node = Node::with_tenants().await;
@@ -16,7 +16,7 @@ async fn with_phone(vendor: &str) -> Node {
     node
 }
 
-async fn put(node: &Node, device: Value) {
+pub(crate) async fn put(node: &Node, device: Value) {
     let path = "/v1/tenants/acme/devices/00:15:65:AA:BB:CC";
     let created = node.request("PUT", path, &node.operator, Some(&device), &[]).await;
     assert_eq!(created.status, 200, "{}", created.text);
@@ -30,7 +30,7 @@ async fn one_time_token(node: &Node) -> String {
     created.body["token"].as_str().unwrap().to_owned()
 }
 
-async fn file(node: &Node, path: &str) -> (u16, String) {
+pub(crate) async fn file(node: &Node, path: &str) -> (u16, String) {
     let reply = node.request("GET", path, "", None, &[]).await;
     (reply.status, reply.text)
 }
@@ -139,7 +139,7 @@ async fn a_grandstream_gets_xml_and_unauthenticated_requests_get_nothing() {
     node.stop().await;
 }
 
-const SECRET: &str = "0123456789abcdef";
+pub(crate) const SECRET: &str = "0123456789abcdef";
 /// The permanent URL, under the public base URL of the test node.
 const URL: &str = "https://phones.example/provision/0123456789abcdef/";
 const BEN: &str = "Ben <&> \"B\"";
@@ -159,7 +159,7 @@ print(json.dumps(dict(pairs)))
 
 type Settings = BTreeMap<String, String>;
 
-fn parse(text: &str) -> Settings {
+pub(crate) fn parse(text: &str) -> Settings {
     if !text.starts_with("<?xml") {
         let pairs = text.lines().skip(1).map(|line| line.split_once(" = ").unwrap());
         return pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
@@ -177,7 +177,7 @@ fn parse(text: &str) -> Settings {
 }
 
 /// A tenant in Berlin with the extensions 101 and 102.
-async fn office() -> Node {
+pub(crate) async fn office() -> Node {
     let node = Node::with_tenants().await;
     for (path, body) in [
         ("/v1/tenants/acme", json!({"domain": "acme.example", "timezone": "Europe/Berlin"})),
@@ -382,13 +382,13 @@ async fn a_tenants_link_works_once_for_each_of_its_phones_and_for_nothing_else()
     node.stop().await;
 }
 
-async fn write(node: &Node, path: &str, body: Value) {
+pub(crate) async fn write(node: &Node, path: &str, body: Value) {
     let reply = node.request("PUT", path, &node.operator, Some(&body), &[]).await;
     assert_eq!(reply.status, 200, "{path}: {}", reply.text);
 }
 
 /// Makes the device Ann's phone with Ben as its second line and these further fields, and fetches a file.
-async fn fetch_with(node: &Node, mut device: Value, name: &str) -> String {
+pub(crate) async fn fetch_with(node: &Node, mut device: Value, name: &str) -> String {
     (device["extension"], device["lines"], device["secret"]) = (json!("101"), json!(["102"]), json!(SECRET));
     put(node, device).await;
     let (status, text) = file(node, &format!("/provision/{SECRET}/{name}")).await;

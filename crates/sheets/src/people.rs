@@ -285,7 +285,9 @@ pub fn vendor_and_model(vendor: &str, model: &str) -> (String, String) {
         model.trim_start_matches("sip-").chars().take_while(char::is_ascii_alphabetic).collect();
     let usual = match series.as_str() {
         "t" | "w" => "yealink",
-        "gxp" | "grp" | "gxv" => "grandstream",
+        "gxp" | "grp" | "gxv" | "ht" => "grandstream",
+        "ata" | "spa" => "cisco",
+        "n" => "gigaset",
         "vvx" | "edge" | "ccx" => "poly",
         "d" => "snom",
         "x" | "v" => "fanvil",

@@ -98,4 +98,8 @@
   <Resync_From_SIP>Yes</Resync_From_SIP>
   <Auth_Resync-Reboot_1_>No</Auth_Resync-Reboot_1_>
   {% endif %}
+  {% if firmware_url and not keeps_account %}
+  <Upgrade_Enable>Yes</Upgrade_Enable>
+  <Upgrade_Rule>{{ firmware_url }}</Upgrade_Rule>
+  {% endif %}
 </flat-profile>

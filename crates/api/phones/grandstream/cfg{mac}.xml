@@ -106,5 +106,11 @@
     <P145>0</P145>
     <P4428>1</P4428>
     {% endif %}
+    {% if firmware_url and not keeps_account %}
+    {# The firmware: HTTP (1) or HTTPS (2), its folder, and always checked. #}
+    <P6767>{{ 2 if firmware_url is startingwith("https") else 1 }}</P6767>
+    <P192>{{ firmware_url | replace("https://", "") | replace("http://", "") | trim("/") }}</P192>
+    <P238>0</P238>
+    {% endif %}
   </config>
 </gs_provision>

@@ -45,7 +45,10 @@ pub struct PhoneOverride {
 impl PhoneOverride {
     /// Whether the override is for this device of its tenant, or of any tenant if it is the provider's.
     pub fn applies_to(&self, device: &Device) -> bool {
+        // An adapter's settings have the names of its vendor's desk phones, with other meanings.
+        let is_for_desk_phones = self.model.is_empty() && self.device.is_empty();
         self.vendor == device.vendor
+            && !(is_for_desk_phones && device.key_layout().is_adapter)
             && device.model.replace('-', "").contains(&self.model.replace('-', ""))
             && (self.device.is_empty() || self.device == device.mac)
     }

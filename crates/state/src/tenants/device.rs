@@ -31,8 +31,8 @@ pub struct Device {
     #[serde(deserialize_with = "mac")]
     pub mac: String,
     /// Vendor. The manufacturer, which selects the provisioning template: `yealink`, `grandstream`, `snom`, `poly`,
-    /// `cisco` or `fanvil`, or `linphone` for the mobile app. 1 to 63 lower-case letters, digits and `-`.
-    /// Example: `"yealink"`.
+    /// `cisco`, `fanvil` or `gigaset`, or `linphone` or `acrobits` for a mobile app. 1 to 63 lower-case letters, digits
+    /// and `-`. Example: `"yealink"`.
     #[n(2)]
     pub vendor: String,
     /// Model. The phone's model, which decides its lines and keys. 1 to 63 lower-case letters, digits and `-`.
@@ -75,8 +75,8 @@ pub struct Device {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
     /// Further lines. The extensions that the phone registers after `extension`, as its lines 2, 3 and so on. On a DECT
-    /// base, each line has the handset of its number. If omitted, an existing device keeps its lines.
-    /// Example: `["103"]`.
+    /// base or an adapter, each line has the handset or the port of its number. If omitted, an existing device keeps
+    /// its lines. Example: `["103"]`.
     #[n(130, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lines: Option<Vec<String>>,
@@ -316,9 +316,9 @@ impl Device {
         found.map(|text| format!("device {}: {text}", self.mac)).collect()
     }
 
-    /// Whether the device is the mobile app, whose MAC address is made up.
+    /// Whether the device is a mobile app, whose MAC address is made up.
     pub fn is_app(&self) -> bool {
-        self.vendor == "linphone"
+        matches!(self.vendor.as_str(), "linphone" | "acrobits")
     }
 
     /// The extensions of the phone's lines, in their order. A phone in stock has none.

@@ -11,6 +11,8 @@ pub struct KeyLayout {
     pub lines: usize,
     /// Whether it is a DECT base, which has a handset for each line.
     pub is_dect: bool,
+    /// Whether it is an analogue telephone adapter (ATA), which has a port for each line.
+    pub is_adapter: bool,
 }
 
 /// Parts of model names, with their line keys, side keys and lines. The first row with a part that the model contains
@@ -27,6 +29,19 @@ const YEALINK_DECT: Models = &[
     (&["w80"], 0, 0, 100),
     (&["w90"], 0, 0, 250),
 ];
+
+const GIGASET: Models = &[
+    (&["n610"], 0, 0, 8),
+    (&["n670"], 0, 0, 20),
+    (&["n770"], 0, 0, 100),
+    (&["n870"], 0, 0, 250),
+    (&[""], 0, 0, 8),
+];
+
+const GRANDSTREAM_ADAPTERS: Models =
+    &[(&["ht801"], 0, 0, 1), (&["ht802", "ht812"], 0, 0, 2), (&["ht814"], 0, 0, 4), (&["ht818"], 0, 0, 8)];
+
+const CISCO_ADAPTERS: Models = &[(&["ata191", "ata192", "spa112", "spa122"], 0, 0, 2)];
 
 const YEALINK: Models = &[
     (&["t30"], 0, 0, 1),
@@ -126,6 +141,14 @@ fn row_in(models: Models, model: &str) -> Option<&'static Row> {
     models.iter().find(|(parts, ..)| parts.iter().any(|part| model.contains(*part)))
 }
 
+fn adapter_of(vendor: &str, model: &str) -> Option<&'static Row> {
+    match vendor {
+        "grandstream" => row_in(GRANDSTREAM_ADAPTERS, model),
+        "cisco" => row_in(CISCO_ADAPTERS, model),
+        _ => None,
+    }
+}
+
 fn row_of(vendor: &str, model: &str) -> Option<&'static Row> {
     let models: Models = match vendor {
         "yealink" => return row_in(YEALINK_DECT, model).or_else(|| row_in(YEALINK, model)),
@@ -134,18 +157,19 @@ fn row_of(vendor: &str, model: &str) -> Option<&'static Row> {
         "poly" => POLY,
         "cisco" => CISCO,
         "fanvil" => FANVIL,
+        "gigaset" => GIGASET,
         _ => &[],
     };
-    row_in(models, model)
+    adapter_of(vendor, model).or_else(|| row_in(models, model))
 }
 
 impl KeyLayout {
     /// The layout of a model, such as `t54w`, `sip-t54w` or `vvx-450`. A vendor without a template has no keys.
     pub fn of(vendor: &str, model: &str) -> KeyLayout {
-        let is_dect = vendor == "yealink" && row_in(YEALINK_DECT, model).is_some();
+        let is_dect = vendor == "gigaset" || (vendor == "yealink" && row_in(YEALINK_DECT, model).is_some());
         let (line_keys, side_keys, lines) = row_of(vendor, model)
             .map_or((0, 0, 1), |&(_, line_keys, side_keys, lines)| (line_keys, side_keys, lines));
-        KeyLayout { line_keys, side_keys, lines, is_dect }
+        KeyLayout { line_keys, side_keys, lines, is_dect, is_adapter: adapter_of(vendor, model).is_some() }
     }
 
     /// Whether the vendor has a template, but the model is none of its listed ones.
@@ -192,6 +216,7 @@ mod tests {
             ("fanvil", "x4u", 32),
             ("yealink", "w70b", 0),
             ("gigaset", "n510", 0),
+            ("grandstream", "ht-802v2", 0),
         ] {
             assert_eq!(KeyLayout::of(vendor, model).free_keys(1), blf_keys, "{vendor} {model}");
         }

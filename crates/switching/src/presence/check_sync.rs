@@ -198,7 +198,7 @@ impl OutdatedPhone {
     fn event(&self) -> &'static str {
         match self.vendor.as_str() {
             "grandstream" | "cisco" => "resync",
-            "poly" | "fanvil" => "check-sync",
+            "poly" | "fanvil" | "gigaset" => "check-sync",
             _ => "check-sync;reboot=false",
         }
     }

@@ -162,7 +162,7 @@ fn resolve_file<'a>(view: &'a State, file: &str) -> Option<(Template, TenantId, 
     Template::all().find_map(|template| {
         let mac = template.mac_in(file)?;
         let (owner, _) = view.index().claims.get(&(Kind::Device, mac.clone()))?;
-        let device = view.find::<Device>(*owner, &mac).filter(|device| device.vendor == template.vendor)?;
+        let device = view.find::<Device>(*owner, &mac).filter(|device| template.is_for(device))?;
         Some((template, *owner, device))
     })
 }

@@ -60,6 +60,7 @@ impl File {
         let (path, index, attributes) = match vendor {
             "yealink" => return self.set_line(name, value),
             "poly" => return self.set_attribute(name, value),
+            "gigaset" => return self.set_parameter(name, value),
             "grandstream" => (format!("config/{name}"), "idx", ""),
             "snom" if name.starts_with("fkey[") => (format!("functionKeys/{name}"), "idx", " perm=\"R\""),
             "snom" => (format!("phone-settings/{name}"), "idx", " perm=\"R\""),
@@ -80,6 +81,17 @@ impl File {
         let start = format!("{name} = ");
         self.lines.retain(|line| !line.starts_with(&start));
         self.lines.push(start + if value.is_empty() { "%NULL%" } else { value });
+    }
+
+    /// Gigaset's settings are `param` elements within `nvm`.
+    fn set_parameter(&mut self, name: &str, value: &str) {
+        let start = format!("<param name=\"{}\"", escape_xml(name));
+        let new = format!("    {start} value=\"{}\"/>", escape_xml(value));
+        if let Some(line) = self.lines.iter_mut().find(|line| line.trim_start().starts_with(&start)) {
+            *line = new;
+        } else if let Some(end) = self.lines.iter().rposition(|line| line.trim() == "</nvm>") {
+            self.lines.insert(end, new);
+        }
     }
 
     /// Poly's settings are attributes of any element.
@@ -151,6 +163,13 @@ mod tests {
             ("cisco", "<ab>1</ab>\n<a/>", "a", "<ab>1</ab><a>NEW</a>"),
             ("grandstream", "<config v=\"1\">\n</config>", "P8", "<config v=\"1\"><P8>NEW</P8></config>"),
             ("poly", "<x\na.b=\"1\"/>", "a.b", "<xa.b=\"NEW\"/>"),
+            (
+                "gigaset",
+                "<nvm>\n<param name=\"a.b\" value=\"1\"/>\n</nvm>",
+                "a.b",
+                "<nvm><param name=\"a.b\" value=\"NEW\"/></nvm>",
+            ),
+            ("gigaset", "<nvm>\n</nvm>", "a", "<nvm><param name=\"a\" value=\"NEW\"/></nvm>"),
             ("poly", "<x/>", "a.b", "<x/><override a.b=\"NEW\"/>"),
             (
                 "snom",

@@ -7,7 +7,7 @@ use tandem_state::config::{Device, Resource as _};
 
 use crate::problem::Problem;
 
-/// The templates in `crates/api/phones`, by `vendor/name`.
+/// The templates in `crates/api/phones`, by `vendor/name`. A vendor's adapters have the folder `vendor.adapter`.
 const TEMPLATES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/phones.rs"));
 
 /// The placeholder for the MAC address in a template's name.
@@ -17,7 +17,8 @@ const MODEL: &str = "{model}";
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Template {
-    pub(super) vendor: &'static str,
+    vendor: &'static str,
+    is_for_adapters: bool,
     name: &'static str,
     source: &'static [u8],
 }
@@ -25,8 +26,14 @@ pub(super) struct Template {
 impl Template {
     pub(super) fn all() -> impl Iterator<Item = Template> {
         TEMPLATES.iter().filter_map(|&(path, source)| {
-            let (vendor, name) = path.split_once('/')?;
-            Some(Template { vendor, name, source })
+            let (folder, name) = path.split_once('/')?;
+            let of_adapters = folder.strip_suffix(".adapter");
+            Some(Template {
+                vendor: of_adapters.unwrap_or(folder),
+                is_for_adapters: of_adapters.is_some(),
+                name,
+                source,
+            })
         })
     }
 
@@ -34,9 +41,13 @@ impl Template {
         Template::all().find(|template| template.vendor == vendor && template.name == name)
     }
 
+    pub(super) fn is_for(self, device: &Device) -> bool {
+        self.vendor == device.vendor && self.is_for_adapters == device.key_layout().is_adapter
+    }
+
     /// The name under which a device requests this file. `None` if the file is not one of its own.
     pub(super) fn file_of(self, device: &Device) -> Option<String> {
-        let is_own = self.vendor == device.vendor && self.name.contains(MAC);
+        let is_own = self.is_for(device) && self.name.contains(MAC);
         is_own.then(|| self.name.replace(MAC, &device.mac).replace(MODEL, &device.model))
     }
 

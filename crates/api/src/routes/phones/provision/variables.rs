@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::sync::LazyLock;
 
 use jiff::Timestamp;
 use serde::Serialize;
@@ -65,7 +66,16 @@ pub(super) struct DeviceVariables<'a> {
     /// The phone may leave DND and forwarding to the server (`as-feature-event`).
     syncs_keys: bool,
     zone: ZoneRule,
+    /// Empty if the file leaves the firmware alone.
+    firmware_url: &'a str,
+    /// The calling code of the tenant's dial rules, and that country's row of [`ANALOGUE_LINES`].
+    country: &'a str,
+    region: Option<&'static serde_json::Value>,
 }
+
+/// The tones, ringing, impedance and caller ID standard of analogue lines, by calling code.
+static ANALOGUE_LINES: LazyLock<serde_json::Value> =
+    LazyLock::new(|| serde_json::from_str(include_str!("analogue_lines.json")).unwrap_or_default());
 
 #[derive(Debug, Serialize)]
 struct Server {
@@ -115,6 +125,7 @@ impl<'a> DeviceVariables<'a> {
         });
         let (layout, owns_accounts) = (device.key_layout(), device.lines.is_some());
         let code = |feature: Feature| CodeTable::of(view, owner).code(feature).unwrap_or_default();
+        let country = tenant.dial_rules.as_ref().map_or("", |rules| &rules.country);
         Some(DeviceVariables {
             mac: &device.mac,
             model: &device.model,
@@ -141,6 +152,9 @@ impl<'a> DeviceVariables<'a> {
             pickup_code: code(Feature::Pickup),
             syncs_keys: !legacy::predates_feature_sync(view),
             zone: ZoneRule::of(&tenant.timezone, now.unwrap_or(Timestamp::UNIX_EPOCH)),
+            firmware_url: view.firmware_of(device).map_or("", |firmware| &firmware.url),
+            country,
+            region: ANALOGUE_LINES.get(country),
         })
     }
 
