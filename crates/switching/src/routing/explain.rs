@@ -420,7 +420,9 @@ fn outcome_of_route(
         explain_outbound(ctx, steps, (tenant, payer.number.as_str()), &payer.number, &external);
         return match decide(ctx, tenant, caller, written) {
             Ok(route) => outcome_of_route(walk, steps, Some(payer), &route),
-            Err(cause) => Outcome::Refused(cause, refusal::response_for(cause).status),
+            Err(cause) => {
+                Outcome::Refused(cause, refusal::response_for_direction(walk.direction, cause).status)
+            }
         };
     }
     walk.follow(position, payer, steps);

@@ -138,6 +138,31 @@ fn explain_reports_that_a_node_without_a_lease_rejects_calls() {
     assert!(matches!(predicted("999"), Fate::Trunk(_)));
 }
 
+#[test]
+fn explain_gives_a_pstn_caller_480_for_a_forward_that_is_refused() {
+    use tandem_state::config::{Extension, Forward, Number, NumberTarget};
+    const DID: &str = "+442079460177";
+    let mut harness = harness(&World {
+        balance: 0,
+        daily: None,
+        allow: vec![NumberClass::Domestic, NumberClass::International],
+        retail: 100_000,
+        costs: [Some(1); 2],
+        channels: 1,
+        is_below_cost: false,
+    });
+    let forward = Some(Box::new(Forward { always: "+4930123456".into(), ..Forward::default() }));
+    let away = Extension { forward, ..harness.state.extension(TenantId(1), "102").unwrap().clone() };
+    let did = Number { number: DID.into(), to: NumberTarget::Extension("102".into()), ..Number::default() };
+    let changes = vec![ConfigChange::put("acme", away), ConfigChange::put("acme", did)];
+    apply(&mut harness.state, 2_000, Command::Configure { changes });
+    let ctx = harness.node.context(&harness.state, 2_000);
+    let colleague = explain::explain(&ctx, TenantId(1), "101", "102").outcome;
+    let Fate::Refused(cause, 402 | 403) = colleague else { panic!("{colleague:?}") };
+    let outside = explain::explain_inbound(&ctx, TenantId(1), "+441632960111", DID).outcome;
+    assert_eq!(outside, Fate::Refused(cause, 480));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
 
