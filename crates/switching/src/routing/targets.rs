@@ -116,11 +116,12 @@ impl Resolver<'_> {
         destinations
     }
 
-    /// Whether the number was given for an extension's originated or transferred call. Elsewhere an unknown one counts
-    /// as unreachable, because a 404 would tell a carrier that the DID does not exist.
+    /// Whether a transferor has dialled the number, or it was given for an extension's originated or transferred call.
+    /// Elsewhere an unknown one counts as unreachable, because a 404 would tell a carrier that the DID does not exist.
     fn is_dialled_in_house(&self) -> bool {
         [TRANSFER_FLOW, ORIGINATE_FLOW].contains(&self.request.flow.as_str())
-            && self.ctx.view.extension(self.tenant, &self.caller().number).is_some()
+            && (self.request.is_dialled
+                || self.ctx.view.extension(self.tenant, &self.caller().number).is_some())
     }
 
     pub(super) fn resolve(&self, number: &str) -> Destination {

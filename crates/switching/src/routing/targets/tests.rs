@@ -69,6 +69,15 @@ fn a_callers_choice_is_an_extension_or_nothing() {
 }
 
 #[test]
+fn a_pstn_callers_transfer_to_an_unknown_number_has_that_cause() {
+    let (state, from) = (office(&[]), Party { number: "101".into(), name: String::new() });
+    let by_flow = ResolveRequest { from, ..request(&["777"], Forwarding::Full) };
+    assert_eq!(resolved(&state, &by_flow), ["777: NotRegistered"]);
+    let by_phone = ResolveRequest { flow: TRANSFER_FLOW.into(), is_dialled: true, ..by_flow };
+    assert_eq!(resolved(&state, &by_phone), ["777: UnknownNumber"]);
+}
+
+#[test]
 fn a_ring_group_follows_forwards_that_apply_at_once() {
     let state = office(&[
         ("101", json!({"forward": {"no_answer": "103"}})),
