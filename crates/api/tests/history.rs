@@ -402,6 +402,24 @@ async fn neither_a_consultation_nor_a_mailbox_counts_as_an_answer_to_the_caller(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_semi_attended_transfer_connects_its_target_once() {
+    let node = Node::with_tenants().await;
+    let connected = |second: u64, number: &str| (second, Decision::by(Kind::Connected, number));
+    let transfer = (22, Decision::by(Kind::Transfer, "101").with_target("102"));
+    let first = Call::inbound(&node, 1).answers("101", 0, 5, 26).answers("102", 22, 26, 60);
+    let consultation =
+        Call::inbound(&node, 1).answers("102", 20, 25, 60).timeline(vec![connected(25, "102")]).with(|cdr| {
+            (cdr.call, cdr.id, cdr.from) = (CallId(99), format!("{}-1", CallId(99)), party("101"));
+        });
+    let calls = [first.timeline(vec![connected(5, "101"), transfer, connected(26, "102")]), consultation];
+    node.archive(calls.into_iter().flat_map(|call| call.cdrs)).await;
+    let expected =
+        json!([["dialled"], ["attempt"], ["connected"], ["transfer"], ["attempt"], ["connected"], ["ended"]]);
+    assert_eq!(fields(&node.get(&path_of(1)).await.body["timeline"], &["kind"]), expected);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_call_lists_the_recording_of_its_consultation() {
     let node = with_calls().await;
     let recording = |call: u128| {

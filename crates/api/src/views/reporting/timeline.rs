@@ -60,6 +60,10 @@ pub(crate) fn timeline(visible: Visible<'_>, is_operator: bool) -> Vec<TimelineE
     }
     entries.push(entry(call.end, "ended", [""; 4]));
     entries.sort_by_key(|(at, _)| *at);
+    // Both calls of a semi-attended transfer note the target's answer.
+    entries.dedup_by(|(_, one), (_, former)| {
+        one.kind == "connected" && one.kind == former.kind && one.party == former.party
+    });
     entries.into_iter().map(|(_, view)| view).collect()
 }
 
