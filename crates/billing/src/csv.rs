@@ -2,7 +2,7 @@
 
 use csv::{Terminator, WriterBuilder};
 use serde_json::Value;
-use tandem_state::escape::{escape_controls, escape_formula};
+use tandem_state::escape::{escape_controls, escape_controls_multiline, escape_formula};
 
 /// The header line.
 pub fn header(columns: &[impl AsRef<str>]) -> String {
@@ -12,10 +12,24 @@ pub fn header(columns: &[impl AsRef<str>]) -> String {
 
 /// One line. A missing value gives an empty field.
 pub fn line<'a>(values: impl Iterator<Item = Option<&'a Value>>) -> String {
+    record(values.map(field))
+}
+
+/// The record of a list's item, from each column's name and value. A `note` keeps its line breaks, within quotes.
+pub fn row<'a>(cells: impl Iterator<Item = (&'a str, Option<&'a Value>)>) -> String {
+    record(cells.map(|(column, value)| match value.and_then(Value::as_str) {
+        Some(text) if column == "note" => {
+            escape_formula(&escape_controls_multiline(&text.replace("\r\n", "\n")))
+        }
+        _ => field(value),
+    }))
+}
+
+fn record(fields: impl Iterator<Item = String>) -> String {
     let mut writer =
         WriterBuilder::new().terminator(Terminator::CRLF).buffer_capacity(256).from_writer(Vec::new());
     // Writing to memory cannot fail.
-    let bytes = writer.write_record(values.map(field)).ok().and_then(|()| writer.into_inner().ok());
+    let bytes = writer.write_record(fields).ok().and_then(|()| writer.into_inner().ok());
     // `csv` quotes a lone empty field.
     let line = bytes.and_then(|bytes| String::from_utf8(bytes).ok()).filter(|line| line != "\"\"\r\n");
     line.unwrap_or_else(|| "\r\n".to_owned())
@@ -56,5 +70,12 @@ mod tests {
         assert_eq!(line(values.iter().map(Some)), format!(",\"[1,2]\",a; b,{}\r\n", "é".repeat(300)));
         assert_eq!(line([None, None].into_iter()), ",\r\n");
         assert_eq!(line([None].into_iter()), "\r\n");
+    }
+
+    #[test]
+    fn only_a_note_keeps_its_line_breaks() {
+        let text = Value::from("=a\r\nb\n\u{1b}");
+        let cells = [("note", Some(&text)), ("caller", Some(&text)), ("note", None)];
+        assert_eq!(row(cells.into_iter()), "\"'=a\nb\n\\u001b\",'=a\\r\\nb\\n\\u001b,\r\n");
     }
 }

@@ -64,7 +64,7 @@ async fn part(api: Api, search: Arc<Search>, cursor: Option<String>) -> Result<P
 }
 
 fn lines(search: &Search, items: impl Iterator<Item = Vec<u8>>) -> String {
-    let line =
-        |item: Value| csv::line(search.selection.columns.iter().flatten().map(|name| column(&item, name)));
+    let names = search.selection.columns.as_deref().unwrap_or_default();
+    let line = |item: Value| csv::row(names.iter().map(|name| (name.as_str(), column(&item, name))));
     items.filter_map(|json| serde_json::from_slice(&json).ok()).map(line).collect()
 }
