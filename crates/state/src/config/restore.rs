@@ -189,6 +189,9 @@ fn finish(state: &mut State, entry: &TrashEntry, items: &[&TrashItem]) -> Result
         if let DeletedResource::Number(did) = &item.resource {
             state.numbers.set_added_at(&did.number, item.added_at);
         }
+        if let Some(mail) = item.report_mail {
+            state.queues.restore_report_mail((entry.owner, item.resource.key()), mail);
+        }
         if let Some(former) = &item.inventory {
             let (number, in_service) = (item.resource.key(), NumberState::InService);
             state.numbers.hold_number(&state.common, number, in_service, entry.owner).order = former.order;

@@ -110,6 +110,10 @@ impl Queues {
         Ok(())
     }
 
+    pub(crate) fn restore_report_mail(&mut self, (tenant, email): (TenantId, &str), mail: ReportMail) {
+        self.report_mails.insert((tenant, email.to_owned()), mail);
+    }
+
     pub(super) fn note_mailed(&mut self, (tenant, email): (TenantId, &str), until: ClusterTime) {
         if let Some(mail) = self.report_mails.get_mut(&(tenant, email.to_owned())) {
             mail.mailed_until = Some(until);

@@ -8,6 +8,7 @@ use crate::commerce::HeldNumber;
 use crate::config::*;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::privacy::{Person, RetainedData};
+use crate::queues::ReportMail;
 use crate::speech::{AudioKey, AudioKind, Transcript};
 use crate::tables::State;
 
@@ -30,6 +31,9 @@ pub struct TrashItem {
     /// Since when an extension has had its number's calls.
     #[n(6, since = 6)]
     pub(crate) tenure: Option<ClusterTime>,
+    /// A user's mailed queue report.
+    #[n(7, since = 7)]
+    pub(crate) report_mail: Option<ReportMail>,
 }
 
 macro_rules! by_kind {
@@ -157,7 +161,14 @@ impl TrashItem {
             _ => None,
         };
         let is_extension = matches!(resource, DeletedResource::Extension(_));
+        let report_mail = match &resource {
+            DeletedResource::User(user) if !super::legacy::drops_report_mails(state) => {
+                state.queues.report_mails().get(&(owner, user.email.clone())).copied()
+            }
+            _ => None,
+        };
         TrashItem {
+            report_mail,
             tenure: state.calls.tenure_of(owner, resource.key()).filter(|_| is_extension),
             added_at,
             resource,

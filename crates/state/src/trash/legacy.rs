@@ -9,3 +9,8 @@ crate::before_version! { 6:
     /// A voicemail message or a fax that is deleted alone is gone.
     pub(super) fn drops_messages;
 }
+
+crate::before_version! { 7:
+    /// A user who is deleted alone returns without the mailed queue report.
+    pub(super) fn drops_report_mails;
+}

@@ -372,3 +372,22 @@ fn a_message_returns_whoever_has_deleted_it_until_retention_ends_it() {
     wait(&mut state, 3 * DAY_MS);
     assert!(state.trash.entries.is_empty() && !has_sound(&state));
 }
+
+#[test]
+fn a_user_returns_with_the_mailed_report_from_version_7() {
+    use crate::config::UserRole;
+    use crate::queues::{QueueAction, ReportPeriod};
+    const SUE: &str = "sue@acme.example";
+    for (version, expected) in [(6, None), (7, Some(ReportPeriod::Month))] {
+        let mut state = started().at_version(version);
+        let sue = User { email: SUE.into(), role: UserRole::Supervisor, ..User::default() };
+        change(&mut state, vec![ConfigChange::put("acme", sue)]);
+        let subscribe = QueueAction::Subscribe(SUE.into(), Some(ReportPeriod::Month)).of(ACME);
+        assert_eq!(act(&mut state, subscribe).outcomes, [Ok(Reply::Done)]);
+        let id = delete::<User>(&mut state, SUE);
+        assert!(state.queues.report_mails().is_empty());
+        restored(&mut state, id);
+        let mail = state.queues.report_mails().get(&(ACME, SUE.to_owned()));
+        assert_eq!(mail.map(|mail| mail.every), expected);
+    }
+}
