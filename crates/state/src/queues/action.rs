@@ -89,6 +89,7 @@ impl QueueAction {
             QueueAction::Archive(records) => {
                 let own = records.iter().map(|record| Box::new(QueueRecord { tenant, ..record.clone() }));
                 step.effects.extend(own.map(Publication::Queue));
+                records.iter().for_each(|record| queues.count_archived(common, tenant, record));
             }
         }
         Ok(Reply::Done)

@@ -40,3 +40,8 @@ crate::before_version! { 6:
     /// A caller's wait before a callback does not count.
     pub(crate) fn forgets_wait_before_callback;
 }
+
+crate::before_version! { 7:
+    /// The calls of `QueueAction::Archive` are not in the hourly statistics.
+    pub(super) fn skips_archived_calls;
+}

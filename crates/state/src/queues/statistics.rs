@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Queues;
+use super::log::{QueueRecord, QueueResult};
 use crate::calls::Calls;
 use crate::config::{Common, Queue};
 use crate::event::QueueEventKind;
@@ -91,6 +92,31 @@ impl Queues {
             | QueueEventKind::CallbackRequested
             | QueueEventKind::CallbackAnswered => {}
         }
+    }
+
+    /// Counts a call that no queue of this cluster has seen towards its queue, in the hour of its arrival.
+    pub(super) fn count_archived(&mut self, common: &Common, tenant: TenantId, record: &QueueRecord) {
+        let Some(call) = record.call().filter(|_| !legacy::skips_archived_calls(common)) else { return };
+        let (arrival, is_answered) = (record.counted_at(), call.result.is_answered());
+        if !(oldest_hour(common.time)..=common.time).contains(&arrival) {
+            return;
+        }
+        let waited_ms = if is_answered { call.waited_ms } else { 0 };
+        let own = QueueStats {
+            offered: 1,
+            answered: is_answered.into(),
+            in_time: (call.result == QueueResult::InTime).into(),
+            missed: (call.result == QueueResult::Abandoned).into(),
+            left: (call.result == QueueResult::Overflowed).into(),
+            waited_ms,
+            longest_ms: waited_ms,
+            talked_ms: call.talked_ms,
+            wrap_up_ms: call.wrap_up_ms,
+            available_ms: 0,
+        };
+        self.update_stats(tenant, &StatsSubject::Queue(call.queue.clone()), arrival, |all| {
+            *all = all.plus(own)
+        });
     }
 
     /// Takes back the counts of an answer, because the agent dropped the call at once.
@@ -252,5 +278,25 @@ mod tests {
         );
         assert_eq!(span(5, 5), []);
         assert_eq!(span(0, 2 * HOUR_MS).iter().map(|(_, ms)| ms).sum::<u64>(), 2 * HOUR_MS);
+    }
+
+    #[test]
+    fn archived_calls_count_in_the_hourly_statistics_from_version_7() {
+        use crate::fixture::{propose, run, started};
+        use crate::queues::QueueAction;
+        use crate::queues::log::{QueueCall, QueueEntry};
+        for (version, expected) in [(6, (0, 0, 0, 0)), (7, (2, 1, 1, 5))] {
+            let (mut state, tenant) = (started().at_version(version), TenantId(1));
+            let at = state.time;
+            let record = |result| {
+                let call = QueueCall { queue: "desk".into(), result, waited_ms: 5, ..QueueCall::default() };
+                QueueRecord { tenant, at, agent: String::new(), entry: QueueEntry::Call(Box::new(call)) }
+            };
+            let archive =
+                QueueAction::Archive(vec![record(QueueResult::Late), record(QueueResult::Abandoned)]);
+            assert!(run(&mut state, propose(1, 90, archive.of(tenant))).outcomes[0].is_ok());
+            let all = state.queues.queue_stats_since(&state.common, tenant, "desk", HOUR_MS);
+            assert_eq!((all.offered, all.answered, all.missed, all.waited_ms), expected);
+        }
     }
 }
