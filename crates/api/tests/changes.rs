@@ -138,3 +138,24 @@ async fn pages_have_each_action_once_and_a_resource_has_its_own() {
     assert_eq!(Vec::from_iter(own["items"].as_array().unwrap().iter().map(|one| rows(one).len())), [1, 1]);
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_undo_removes_a_new_calendar_and_does_not_offer_to_return_a_lost_link() {
+    let node = Node::with_tenants().await;
+    let (admin, ann) = (node.tenant_token("acme").await, "/extensions/101");
+    let calendar = async || node.get(&format!("{ACME}{ann}")).await.body["calendar"].clone();
+    let link = json!({"calendar": {"url": "https://calendar.example/ann.ics"}});
+    let added = patch(&node, &admin, ann, link.clone()).await;
+    let narrowed = patch(&node, &admin, ann, json!({"calendar": {"except": ["102"]}})).await;
+    assert_eq!(undo(&node, &admin, &narrowed).await.status, 204);
+    assert_eq!(calendar().await, link["calendar"]);
+    assert_eq!(undo(&node, &admin, &added).await.status, 204);
+    assert_eq!(calendar().await, Value::Null);
+    let other = json!({"url": "https://calendar.example/other.ics", "except": ["102"]});
+    for replacement in [other, Value::Null] {
+        patch(&node, &admin, ann, link.clone()).await;
+        let lost = patch(&node, &admin, ann, json!({"calendar": replacement})).await;
+        assert!(lost["irreversible"].is_string(), "{lost}");
+    }
+    node.stop().await;
+}

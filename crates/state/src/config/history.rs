@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 use tandem_encoding::{Record, encode};
 
-use super::{AnyResource, Common, ConfigChange, DynResource, Kind, Token, User, legacy};
+use super::{AnyResource, Common, ConfigChange, DynResource, Extension, Kind, Token, User, legacy};
 use crate::apply::{ApplyStep, Publication};
 use crate::command::{Command, Principal};
 use crate::ids::TenantId;
@@ -81,6 +81,15 @@ fn without_secrets(one: &DynResource) -> AnyResource {
         _ => {}
     }
     one
+}
+
+/// Whether an extension's calendar link is replaced or removed. The history does not keep the former one.
+fn loses_calendar_link(before: Option<&DynResource>, after: Option<&DynResource>) -> bool {
+    fn link(one: &DynResource) -> &str {
+        let calendar = one.downcast::<Extension>().and_then(|own| own.calendar.as_ref());
+        calendar.map_or("", |calendar| calendar.url.as_str())
+    }
+    before.zip(after).is_some_and(|(before, after)| !link(before).is_empty() && link(before) != link(after))
 }
 
 fn differing([one, other]: [Map<String, Value>; 2]) -> Vec<String> {
@@ -189,7 +198,11 @@ impl<'a> Watched<'a> {
             |id: &str| common.find::<User>(owner, id).is_some() || common.find::<Token>(owner, id).is_some();
         let is_by_staff = matches!(by, Principal::Token(id) if id != self.key && !is_own(id));
         let [before, after] = [&self.before, &after].map(|one| one.as_ref().map(|(_, one)| one.erased()));
-        let change = RecordedChange::between(owner, before, after)?;
+        let mut change = RecordedChange::between(owner, before, after)?;
+        let is_named = change.secrets.iter().any(|name| name == "calendar");
+        if !is_named && !legacy::overlooks_lost_links(common) && loses_calendar_link(before, after) {
+            change.secrets.push("calendar".to_owned());
+        }
         Some(Publication::Change(Box::new(RecordedChange { is_by_staff, ..change })))
     }
 }

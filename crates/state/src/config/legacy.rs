@@ -23,3 +23,8 @@ crate::before_version! { 6:
     /// An audit record does not keep what has changed.
     pub(super) fn predates_history;
 }
+
+crate::before_version! { 7:
+    /// The history names a calendar's lost link as a secret only if nothing else of the calendar has changed.
+    pub(super) fn overlooks_lost_links;
+}

@@ -149,8 +149,9 @@ impl Undo<'_> {
         if (kind.info().is_operator_managed)(&key) || stored.needs_operator(None) {
             self.session.require_operator()?;
         }
-        let [_, after] = versions(change);
-        let changed = differences("", &after, &public_fields(stored).into());
+        let now = Value::from(public_fields(stored));
+        let [_, after] = versions_beside(change, &now);
+        let changed = differences("", &after, &now);
         let mut conflicts = Vec::from_iter(changed.iter().map(|(path, ..)| has_changed(path)));
         if view
             .referring_to(change.owner, &Reference { kind, key: key.clone() })
@@ -167,8 +168,8 @@ impl Undo<'_> {
     }
 
     fn revert(&mut self, change: &RecordedChange, stored: &DynResource) -> Result<Vec<String>, Problem> {
-        let ([before, after], now, mut paths) =
-            (versions(change), Value::from(public_fields(stored)), Vec::new());
+        let (now, mut paths) = (Value::from(public_fields(stored)), Vec::new());
+        let [before, after] = versions_beside(change, &now);
         let wanted = reverted("", [&before, &after, &now], &mut paths);
         if !paths.is_empty() {
             return Ok(paths.iter().map(|path| has_changed(path)).collect());
@@ -191,6 +192,18 @@ impl Undo<'_> {
             .map(|path| format!("{path} cannot get its former value; set it by hand"))
             .collect())
     }
+}
+
+/// The history does not keep a calendar's link, so a version that had one takes that of `now`.
+fn versions_beside(change: &RecordedChange, now: &Value) -> [Value; 2] {
+    let link = now.pointer("/calendar/url");
+    versions(change).map(|mut version| {
+        let calendar = version.get_mut("calendar").and_then(Value::as_object_mut);
+        if let Some((calendar, link)) = calendar.filter(|own| !own.contains_key("mailbox")).zip(link) {
+            calendar.insert("url".to_owned(), link.clone());
+        }
+        version
+    })
 }
 
 fn has_changed(path: &str) -> String {
