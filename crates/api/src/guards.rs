@@ -91,7 +91,20 @@ pub(crate) fn warnings<'a>(
     session: &Session,
     changes: impl Iterator<Item = &'a ConfigChange>,
 ) -> Vec<String> {
-    changes.filter_map(|change| warning(session, change)).collect()
+    changes
+        .flat_map(|change| [warning(session, change), display_warning(session, change)])
+        .flatten()
+        .collect()
+}
+
+/// A display link belongs to its screen, and outlasts the users who could see its secret.
+fn display_warning(session: &Session, change: &ConfigChange) -> Option<String> {
+    let ConfigChange::Remove { kind: Kind::User, key, .. } = change else { return None };
+    let owner = owner_of(session, change)?;
+    let user = session.view.find::<tandem_state::config::User>(owner, key)?;
+    let has_links = session.view.queues.displays_of(owner).next().is_some();
+    (has_links && user.role >= UserRole::Supervisor)
+        .then(|| format!("the wallboard's display links keep working; revoke those that {key} knows"))
 }
 
 /// An ageing DID still gets the calls of its former tenant.

@@ -172,3 +172,13 @@ async fn a_supervisor_and_her_display_get_only_her_queues() {
     assert_eq!(show("acme").await.status, 404);
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn deleting_a_supervisor_warns_of_the_display_links() {
+    let (node, _) = call_centre().await;
+    node.send("POST", &format!("{ACME}/display-links"), &node.operator, json!({"name": "Hall"})).await;
+    let sue = format!("{ACME}/users/sue@acme.example");
+    let deleted = node.request("DELETE", &sue, &node.operator, None, &[]).await;
+    assert!(deleted.header("x-tandem-warning").unwrap().contains("display links keep working"));
+    node.stop().await;
+}
