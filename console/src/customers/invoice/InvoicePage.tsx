@@ -22,15 +22,18 @@ function Lines({ invoice }: { invoice: Schemas["InvoiceDocumentView"] }) {
   const [chosen, choose] = useUrlState("calls");
   // The API has no schema for the content, and an invoice of an early release has no lines.
   const lines = (invoice.document.lines as Line[] | undefined) ?? [];
-  const classOf = (line: Line) => !invoice.corrects && line.kind === "calls" && (line.class ?? "all");
+  const keyOf = (line: Line) =>
+    !invoice.corrects && line.kind === "calls" && [line.class ?? "all", line.product, line.customer].join(".");
   const button = (of: string | false) =>
     of && (
       <Button size="xs" variant={of === chosen ? "light" : "default"} onClick={() => choose(of)}>
         {t("View calls")}
       </Button>
     );
-  // Lines for several customers or tax scopes share a class, and so a list.
-  const title = lines.flatMap((line) => (classOf(line) === chosen ? [line.description] : [])).join(", ");
+  // An older document does not name its lines' customers, so they share a list.
+  const shown = lines.filter((line) => keyOf(line) === chosen);
+  const [first, hasCustomers] = [shown[0], lines.some((line) => line.customer)];
+  const title = shown.map((line) => line.description).join(", ");
   return (
     <>
       <SimpleTable
@@ -41,11 +44,11 @@ function Lines({ invoice }: { invoice: Schemas["InvoiceDocumentView"] }) {
           { header: t("Description"), cell: subject },
           { header: t("Quantity"), align: "right", cell: ({ quantity }) => formatNumber(quantity, 2) },
           { header: t("Amount"), align: "right", cell: ({ amount }) => formatAmount(amount, invoice.currency) },
-          { header: "", cell: (line) => button(classOf(line)) },
+          { header: "", cell: (line) => button(keyOf(line)) },
         ]}
         empty={{ title: t("The details are in the PDF.") }}
       />
-      {title && <LineCalls key={chosen} invoice={invoice} numberClass={chosen} title={title} />}
+      {first && <LineCalls key={chosen} invoice={invoice} line={first} hasCustomers={hasCustomers} title={title} />}
     </>
   );
 }

@@ -1,9 +1,9 @@
-// The calls of one number class, from an invoice's itemised calls. No filter of the CDRs selects exactly these.
+// The calls of one line, from an invoice's itemised calls. No filter of the CDRs selects exactly these.
 
 import { Button } from "@mantine/core";
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
-import { apiUrl, fetchBlob } from "../../api";
+import { type Schemas, apiUrl, fetchBlob } from "../../api";
 import { queryOptions } from "../../api/hooks";
 import { t } from "../../i18n";
 import { Loaded, Section, SimpleTable, tenantPath } from "../../kit";
@@ -28,11 +28,23 @@ async function readCalls(url: string): Promise<Call[]> {
 
 const reveal = (element: HTMLElement | null) => void element?.scrollIntoView({ block: "nearest" });
 
-export function LineCalls({ invoice, numberClass, title }: { invoice: Invoice; numberClass: string; title: string }) {
+interface Props {
+  invoice: Invoice;
+  line: Schemas["InvoiceLine"];
+  /** Whether the invoice's lines name their customers. */
+  hasCustomers: boolean;
+  title: string;
+}
+
+export function LineCalls({ invoice, line, hasCustomers, title }: Props) {
   const url = apiUrl("/v1/tenants/{tenant}/invoices/{number}/calls", { path: invoice });
   const query = useQuery<Call[]>({ queryKey: [url], queryFn: () => readCalls(url), ...queryOptions({ live: false }) });
   const [shown, setShown] = useState(PAGE_SIZE);
-  const calls = query.data?.filter((call) => numberClass === "all" || call.class === numberClass) ?? [];
+  const isOnLine = (call: Call) =>
+    (!line.class || call.class === line.class) &&
+    (!line.product || !call.product || call.product === line.product) &&
+    (!hasCustomers || call.customer === (line.customer ?? ""));
+  const calls = query.data?.filter(isOnLine) ?? [];
   const money = (amount?: string) => formatMoney(amount, invoice.currency, 6);
   const count = t("{count, plural, one {# call} other {# calls}}, the most expensive first", { count: calls.length });
   return (

@@ -8,7 +8,7 @@ use tandem_state::{Cdr, ClusterTime, LedgerEntry, State, TenantId};
 use super::price_for;
 use crate::csv;
 
-const COLUMNS: [&str; 15] = [
+const COLUMNS: [&str; 17] = [
     "start",
     "tenant",
     "from",
@@ -24,6 +24,8 @@ const COLUMNS: [&str; 15] = [
     "per_minute",
     "increments",
     "connect",
+    "customer",
+    "product",
 ];
 
 /// The header line.
@@ -33,6 +35,22 @@ pub fn header() -> String {
 
 /// The line of a call, if `payer` was charged for it. It has only the payer's own price.
 pub fn line(state: &State, cdr: &Cdr, payer: TenantId, currency: &str) -> Option<String> {
+    booked_line(state, cdr, (payer, currency), &[Value::Null, Value::Null])
+}
+
+/// The `customer` and the `product` of a charge. With its class, they name its line on the invoice.
+fn invoice_line_of(entry: &LedgerEntry) -> [Value; 2] {
+    let booking = entry.booking.as_ref();
+    let product = serde_json::to_value(booking.and_then(|booking| booking.product)).unwrap_or_default();
+    [booking.map_or("", |booking| booking.customer.as_str()).into(), product]
+}
+
+fn booked_line(
+    state: &State,
+    cdr: &Cdr,
+    (payer, currency): (TenantId, &str),
+    [customer, product]: &[Value; 2],
+) -> Option<String> {
     let (cost, charge) = price_for(cdr, payer)?;
     let values: [Value; COLUMNS.len()] = [
         timestamp(cdr.start)?.into(),
@@ -50,6 +68,8 @@ pub fn line(state: &State, cdr: &Cdr, payer: TenantId, currency: &str) -> Option
         charge.tariff.per_minute.to_string().into(),
         charge.tariff.increments.to_string().into(),
         charge.tariff.connect.to_string().into(),
+        customer.clone(),
+        product.clone(),
     ];
     Some(csv::line(values.iter().map(Some)))
 }
@@ -64,8 +84,9 @@ pub fn lines_of(
     let mut text = String::new();
     for entry in charges {
         let Some(call) = entry.booking.as_ref().and_then(|booking| booking.call) else { continue };
+        let cdr = source.cdr_by_id(&entry.entry.cdr)?;
         let full =
-            source.cdr_by_id(&entry.entry.cdr)?.and_then(|cdr| line(state, &cdr, entry.tenant, currency));
+            cdr.and_then(|cdr| booked_line(state, &cdr, (entry.tenant, currency), &invoice_line_of(entry)));
         text += &full.unwrap_or_else(|| line_without_cdr(entry, call, currency));
     }
     Ok(text)
@@ -73,6 +94,7 @@ pub fn lines_of(
 
 /// The line of a call whose CDR has expired. It has only the facts in the ledger.
 fn line_without_cdr(entry: &LedgerEntry, call: CallUsage, currency: &str) -> String {
+    let [customer, product] = invoice_line_of(entry);
     let value = |column: &str| -> Value {
         match column {
             "class" => call.class.to_string().into(),
@@ -80,6 +102,8 @@ fn line_without_cdr(entry: &LedgerEntry, call: CallUsage, currency: &str) -> Str
             "cost" => entry.entry.amount.negated().to_string().into(),
             "currency" => currency.into(),
             "cdr" => entry.entry.cdr.as_str().into(),
+            "customer" => customer.clone(),
+            "product" => product.clone(),
             _ => "".into(),
         }
     };

@@ -65,6 +65,9 @@ pub struct Line {
     /// Number class. For a line of calls. An older document has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub class: Option<NumberClass>,
+    /// Customer. For a line of calls on a reseller's invoice. An older document has none. Example: `"acme"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer: Option<String>,
     /// Surcharge. For such a line, what the tax report needs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub surcharge: Option<LineSurcharge>,
@@ -107,6 +110,7 @@ impl Line {
             corrects: None,
             product: None,
             class: None,
+            customer: None,
             surcharge: None,
         }
     }
@@ -290,6 +294,7 @@ impl MonthLines<'_> {
         Line {
             quantity: calls.to_string(),
             class: Some(class),
+            customer: (!customer.is_empty()).then(|| customer.to_owned()),
             ..Line::new(LineKind::Calls, self.of_customer(customer, description), detail, cost)
         }
     }

@@ -267,6 +267,13 @@ impl Provider {
         while let Some(page) = entries.next_page(&self.state, &self.ledger).unwrap() {
             text += &itemised::lines_of(&self.state, &self.ledger, &page, "USD").unwrap();
         }
+        for row in text.lines() {
+            let product = row.rsplit(',').next().unwrap();
+            assert!(
+                self.issued[nth].statement.lines.iter().any(|line| json!(line.product) == product),
+                "{row}"
+            );
+        }
         text.lines().map(|row| row.split(',').nth(7).unwrap().to_owned()).collect()
     }
 }
