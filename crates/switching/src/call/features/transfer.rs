@@ -92,7 +92,7 @@ impl Transfer {
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct Transfers {
     current: Option<Transfer>,
-    /// The leg of the last REFER, and until when its BYE is the phone's own reaction to the 202.
+    /// The leg of the last REFER, and until when its BYE is the phone's own reaction to the 202 or to a NOTIFY.
     referrer: Option<(LegId, u64)>,
 }
 
@@ -458,6 +458,11 @@ impl Call {
             None => {}
             Some(AfterFailure::Return(origin)) => self.restart_flow_at(now, *origin),
             Some(AfterFailure::Reconnect(winner)) => {
+                // baresip 1.0 hangs up on the NOTIFY of a failure, however late that comes.
+                if self.legs.find_leg(winner).is_some_and(|leg| leg.party.user_agent().starts_with("baresip"))
+                {
+                    self.transfers.referrer = Some((winner, now.steady_ms.saturating_add(AUTOMATIC_BYE_MS)));
+                }
                 self.flow.stop();
                 self.legs.phase = Phase::Bridged {
                     winner,
