@@ -196,6 +196,7 @@ def desk_phones(api: Api) -> None:
     staff = b"extension,name,e-mail\n232,Omar Ali,omar@example.com\n"
     api.call("post_tenants_tenant_people_import", TENANT, body=staff, dry_run=True)
     api.call("post_tenants_tenant_people_number_remove", TENANT, "231", body=api.example("RemovalBody", dry_run=True))
+    api.call("post_tenants_tenant_extension_changes", TENANT, body=api.example("ExtensionChangeBody"))
     api.call("get_tenants_tenant_registrations_ended_number", TENANT, "101")
     rows = b"mac,extension\n00:15:65:aa:bb:01,104\n"
     api.call("post_tenants_tenant_devices", TENANT, body=rows, vendor="yealink", model="t54w")

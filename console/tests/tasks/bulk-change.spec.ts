@@ -20,6 +20,6 @@ test("a range of extensions gets a setting, and loses it again", async ({ page, 
   await change("Pickup group", "");
   await expect.poll(groups).toEqual(["Ann:", "Ben:", "Cy:"]);
   await change("Outbound caller ID", "12x");
-  await expect(dialog).toContainText("Stopped at extension 101, with 0 of 2 changed.");
+  await expect(dialog.getByRole("textbox", { name: "Outbound caller ID" })).toHaveAttribute("aria-invalid", "true");
   await shot(page, "bulk-change");
 });

@@ -159,3 +159,26 @@ async fn an_undo_removes_a_new_calendar_and_does_not_offer_to_return_a_lost_link
     }
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_of_several_extensions_is_one_entry_or_changes_none() {
+    let node = Node::with_tenants().await;
+    let ben = json!({"number": "102", "password": "very-secret"});
+    node.apply(json!({"tenants": [{"name": "acme", "extensions": [ben]}]})).await;
+    let (admin, path) = (node.tenant_token("acme").await, format!("{ACME}/extension-changes"));
+    let change = async |last: &str, patch: Value| {
+        node.send("POST", &path, &admin, json!({"numbers": ["101", last], "patch": patch})).await.status
+    };
+    let groups = async || {
+        let list = node.get(&format!("{ACME}/extensions")).await;
+        list.column("group").join(",")
+    };
+    assert_eq!(change("777", json!({"group": "sales"})).await, 404);
+    assert_eq!(change("102", json!({"password": "the-same-for-all"})).await, 422);
+    assert_eq!(groups().await, ",");
+    assert_eq!(change("102", json!({"group": "sales"})).await, 204);
+    assert_eq!(groups().await, "sales,sales");
+    assert_eq!(undo(&node, &admin, &latest(&node, &admin).await).await.status, 204);
+    assert_eq!(groups().await, ",");
+    node.stop().await;
+}

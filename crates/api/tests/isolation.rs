@@ -372,6 +372,7 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/rerate" => json!({"since": "2026-01-01T00:00:00Z", "reason": "none"}),
         "/v1/tenants/{tenant}/agents/{extension}" => json!({"state": "idle"}),
         "/v1/tenants/{tenant}/agents/{extension}/queues/{queue}" => json!({"logged_in": false}),
+        "/v1/tenants/{tenant}/extension-changes" => json!({"numbers": ["101"], "patch": {"name": "Stolen"}}),
         "/v1/tenants/{tenant}/display-links" => json!({"name": "Hall"}),
         "/v1/tenants/{tenant}/report-mails/{user}" => json!({"every": "day"}),
         "/v1/tenants/{tenant}/chat/conversations/{conversation}/messages" => json!({"text": "none"}),

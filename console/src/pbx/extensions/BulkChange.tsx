@@ -1,13 +1,12 @@
 // Gives one setting the same value at many extensions.
 
-import { type Schemas, apiUrl, errorText, refresh, useTenant } from "../../api";
+import { type Schemas, apiUrl, refresh, useTenant } from "../../api";
 import { send } from "../../api/transport";
 import { t } from "../../i18n";
 import { FormDialog, NumberField, PickerField, SelectField, SwitchField, TextField, useForm } from "../../kit";
 import { PhoneField } from "../../kit/form/PhoneField";
 import { toOptions } from "../fields";
 import { useExtensionNames } from "../useExtensionLabel";
-import { EXTENSION } from "./extension";
 import { OutboundCalls, RECORDING } from "./Permissions";
 import { extensionsIn } from "./ranges";
 
@@ -40,31 +39,19 @@ function ValueField({ name }: { name: Setting }) {
   }[name];
 }
 
-/** Stops at the first refusal, because the others would mostly get the same. */
-async function patchAll(tenant: string, numbers: string[], body: object): Promise<void> {
-  for (const [done, key] of numbers.entries()) {
-    await send(apiUrl(EXTENSION, { path: { tenant, key } }), { method: "PATCH", body }).catch((error: unknown) => {
-      const progress = t("Stopped at extension {key}, with {done} of {total} changed.", {
-        key,
-        done,
-        total: numbers.length,
-      });
-      throw new Error(`${progress} ${errorText(error)}`);
-    });
-  }
-}
-
 export default function BulkChange({ onClose }: { onClose: () => void }) {
   const tenant = useTenant();
   const all = [...(useExtensionNames()?.keys() ?? [])];
   const form = useForm<Values>({
     initial: {},
     validate: ({ range = "" }) => ({ range: extensionsIn(range, all).length === 0 && t("No matches") }),
-    onSubmit: async ({ range = "", setting, ...values }) =>
-      setting &&
-      patchAll(tenant, extensionsIn(range, all), { [setting]: values[setting] ?? CLEARED[setting] ?? null }).finally(
-        refresh,
-      ),
+    onSubmit: async ({ range = "", setting, ...values }) => {
+      if (!setting) return;
+      const patch = { [setting]: values[setting] ?? CLEARED[setting] ?? null };
+      const body = { numbers: extensionsIn(range, all), patch };
+      const url = apiUrl("/v1/tenants/{tenant}/extension-changes", { path: { tenant } });
+      await send(url, { method: "POST", body }).finally(refresh);
+    },
     success: t("Extensions changed"),
     onSuccess: onClose,
   });

@@ -6,6 +6,7 @@ mod archive;
 pub(crate) mod brand;
 pub(crate) mod credentials;
 mod display_names;
+mod extension_changes;
 pub(crate) mod invitations;
 mod moves;
 pub(crate) mod password_reset;
@@ -49,6 +50,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     brand::add_to(table);
     credentials::add_to(table);
     display_names::add_to(table);
+    extension_changes::add_to(table);
     invitations::add_to(table);
     moves::add_to(table);
     password_reset::add_to(table);

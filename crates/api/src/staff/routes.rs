@@ -31,7 +31,7 @@ const READ_BY_BILLING: &str = "bank-transfers closed-periods dunning-policies ex
 /// [`super::check_change`] limits the fields.
 const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blocklist T/changes/*/undo \
     T/extensions/* T/holiday-lists/* T/night-modes/*/state T/numbers/* T/queues/* T/reach/* T/ring-groups/* \
-    T/ring-groups/*/members/* T/agents/*/queues/* T/queues/*/agents/*";
+    T/ring-groups/*/members/* T/agents/*/queues/* T/queues/*/agents/* T/extension-changes";
 
 const DELETED_BY_SUPPORT: &str = "bans/* line-tests/* T/queues/*/agents/*";
 
