@@ -25,6 +25,28 @@ fn measured_call() -> Command {
     command
 }
 
+/// An archived call counts in the statistics, and a deleted user keeps the mailed report in the trash.
+fn call_centre() -> Vec<Proposal> {
+    use tandem_state::config::{ConfigChange, User, UserRole};
+    use tandem_state::queues::log::{QueueCall, QueueEntry, QueueRecord};
+    use tandem_state::queues::{QueueAction, ReportPeriod};
+    let (tenant, email) = (tandem_state::TenantId(1), "sue@example.com");
+    let entry = QueueEntry::Call(Box::new(QueueCall { queue: "desk".into(), ..QueueCall::default() }));
+    let record = QueueRecord { tenant, at: ClusterTime(2_000), agent: String::new(), entry };
+    let sue = User { email: email.into(), role: UserRole::Supervisor, ..User::default() };
+    let commands = [
+        QueueAction::Archive(vec![record]).of(tenant),
+        Command::Configure { changes: vec![ConfigChange::put("acme", sue)] },
+        QueueAction::Subscribe(email.into(), Some(ReportPeriod::Month)).of(tenant),
+        Command::Configure { changes: vec![ConfigChange::remove::<User>("acme", email)] },
+    ];
+    let by_operator = |(command, seq): (Command, u64)| Proposal {
+        principal: tandem_state::Principal::Token("ops".into()),
+        ..node_proposal(1, seq, command)
+    };
+    commands.into_iter().zip(900..).map(by_operator).collect()
+}
+
 fn commands() -> Vec<Command> {
     let test = |action| IntegrationAction::TrunkTest("carrier".into(), Box::new(action)).into();
     let order = TestOrder { did: "+442079460199".into(), ..TestOrder::default() };
@@ -35,5 +57,6 @@ fn commands() -> Vec<Command> {
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
-    [genesis(), at(2_000, raise())].into_iter().chain(commands().into_iter().zip(7..).map(one)).collect()
+    let own = commands().into_iter().zip(7..).map(one).chain([at(2_900, call_centre())]);
+    [genesis(), at(2_000, raise())].into_iter().chain(own).collect()
 }
