@@ -614,6 +614,11 @@ const STORAGE: &[Metric] = &[
         "tandem_archive_records_total",
         "Records (CDRs, events, audit records, ledger entries and chat messages) appended to this node's archive.",
     ),
+    counter(
+        "tandem_archive_bytes_total",
+        "Bytes appended to a stream of this node's archive. The change history is in the stream `audit`.",
+    )
+    .by(&["stream"]),
     gauge(
         "tandem_archive_index_percent",
         "Progress in percent of rebuilding the archive's index; 100 when no rebuild is running.",

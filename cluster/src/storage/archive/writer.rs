@@ -11,7 +11,7 @@ use super::ArchiveError;
 use super::index::IndexEntry;
 use super::queue::WriteBatch;
 use super::rebuild::{Rebuild, RebuildStep, index_entries};
-use super::record::{STREAMS, ordinal};
+use super::record::{STREAMS, directory, ordinal};
 use super::store::{ArchiveShared, IndexState, PendingRecord};
 use crate::storage::health::{Health, StoreKind};
 use crate::storage::segment::{Cursor, Segments};
@@ -146,7 +146,7 @@ impl Writer {
         for store in self.stores.iter_mut().filter(|store| store.is_full()) {
             health.persist(StoreKind::Archive, || store.roll())?;
         }
-        let mut records = Vec::new();
+        let (mut records, mut bytes) = (Vec::new(), STREAMS.map(|_| 0_u64));
         for pending in appends.into_iter().flatten() {
             let Some(store) = self.stores.get_mut(ordinal(pending.stream)) else { continue };
             if let Some(floor) = pending.stored.as_floor() {
@@ -155,6 +155,9 @@ impl Writer {
             }
             let seq = store.next();
             let location = store.append(&pending.stored.0)?;
+            if let Some(sum) = bytes.get_mut(ordinal(pending.stream)) {
+                *sum += pending.stored.0.len() as u64;
+            }
             records.push(IndexEntry { stream: pending.stream, seq, location, key: pending.key });
         }
         for (store, written) in self.stores.iter_mut().zip(&self.shared.written) {
@@ -165,6 +168,9 @@ impl Writer {
             written.store(store.next(), Ordering::Release);
         }
         metrics::counter!("tandem_archive_records_total").increment(records.len() as u64);
+        for (stream, sum) in STREAMS.into_iter().zip(bytes).filter(|(_, sum)| *sum > 0) {
+            metrics::counter!("tandem_archive_bytes_total", "stream" => directory(stream)).increment(sum);
+        }
         self.index(&records);
         self.reindex_moved()
     }
