@@ -90,6 +90,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   trunk_demoted: [t("Poor trunk quality"), trunk],
   trunk_test_failed: [t("Trunk test failed"), trunk],
   fraud_block: [t("Suspected toll fraud"), ofTenant()],
+  password_misused: [t("SIP password probably stolen"), (alert) => `${ofTenant("registrations")(alert)}?tab=failed`],
   spend_limit: [t("Spend limit reached"), ofTenant()],
   spend_cap: [t("Spend cap reached"), () => "/settings?tab=caps"],
   low_balance: [t("Low balance"), ofTenant()],
