@@ -3,7 +3,8 @@
 import { createQuerySerializer, defaultPathSerializer } from "openapi-fetch";
 import { refresh } from "./cache";
 import { ApiError, isNotFound } from "./error";
-import { type SendOptions, connection, send } from "./transport";
+import { connection } from "./nodes";
+import { type SendOptions, send } from "./transport";
 import type { Input, ListPage, Method, PathOf, Query, Result } from "./types";
 import { noteLoaded, noteSaved, shownVersion } from "./versions";
 

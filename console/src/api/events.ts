@@ -1,9 +1,11 @@
 // Follows the cluster's event stream, and reloads the page's data after events.
 
 import { useEffect, useEffectEvent } from "react";
+import { isGatewayError } from "../failover/gateway";
 import { refreshLive } from "./cache";
 import { apiUrl } from "./client";
-import { activeNode, authorization, connection, leaveNode } from "./transport";
+import { activeNode, connection, leaveNode } from "./nodes";
+import { authorization } from "./transport";
 import type { Schemas, Session } from "./types";
 
 /** Events within this time cause one reload. */
@@ -38,12 +40,14 @@ async function follow(url: string, stop: AbortSignal) {
     const node = activeNode();
     // A frozen node keeps the stream open, so the stream moves when another request fails over.
     const attempt = new AbortController();
-    connection.addEventListener("failover", () => attempt.abort(), { signal: attempt.signal });
+    connection.addEventListener("moved", () => attempt.abort(), { signal: attempt.signal });
     const signal = AbortSignal.any([stop, attempt.signal]);
     try {
       const headers = { ...authorization(), ...(lastId && { "last-event-id": lastId }) };
       const response = await fetch(node + url, { headers, signal });
-      if (!response.ok || !response.body) lastId = "";
+      // After a proxy's error, the stream continues from the same event.
+      if (isGatewayError(response)) leaveNode(node);
+      else if (!response.ok || !response.body) lastId = "";
       else
         for await (const event of readEvents(response.body)) {
           lastId = event.id;

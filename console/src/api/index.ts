@@ -5,5 +5,6 @@ export { useServerEvents } from "./events";
 export { type ReadOptions, useAll, useCurrent, useGet, usePreview, useUrl } from "./hooks";
 export { isLimitedRole, isProvider, ownExtension, reloadAtLiveNode } from "./session";
 export { useAllows, useIsFrozen, useIsLimited, useMay, useMayAdminister, useSession, useTenant } from "./session";
-export { activeNode, connection, leaveNode, randomHex } from "./transport";
+export { activeNode, connection, publicLink } from "./nodes";
+export { randomHex } from "./transport";
 export type { Input, ListPage, ListPath, Operation, Query, Result, Role, RowOf, Schemas, Session } from "./types";

@@ -6,20 +6,22 @@ import { endPushSubscription, hasFailoverWorker, startFailoverWorker } from "../
 import { rememberSession, withSessionFailover } from "../failover/session";
 import { savedCalls } from "../phone/storage";
 import { request } from "./client";
-import { activeNode, connect, send } from "./transport";
+import { activeNode, setNodes } from "./nodes";
+import { send, setToken } from "./transport";
 import type { LimitedRole, Operation, Role, Schemas, Session } from "./types";
 import { stopViewing, viewedSession } from "./viewAs";
 
 export const isLimitedRole = (role?: Role | null): role is LimitedRole =>
   role === "support" || role === "billing" || role === "viewer";
 
-function adopt({ role, ...view }: Schemas["SessionView"]): Session {
+function adopt({ role, ...view }: Schemas["SessionView"], responder?: string): Session {
   const session: Session = isLimitedRole(role)
     ? { ...view, role: view.tenant ? "reseller" : "operator", limitedTo: role }
     : { ...view, role };
   // The development server forwards requests, and the nodes refuse its origin.
   const adopted = import.meta.env.DEV ? { ...session, nodes: [location.origin] } : session;
-  connect(adopted);
+  setToken(adopted.token);
+  setNodes(adopted.nodes, responder);
   rememberSession(adopted);
   void startFailoverWorker(adopted.nodes);
   return adopted;
@@ -27,7 +29,7 @@ function adopt({ role, ...view }: Schemas["SessionView"]): Session {
 
 export function logIn(body: Schemas["LoginBody"]): Promise<Session> {
   stopViewing();
-  return request<Schemas["SessionView"]>("POST", "/v1/session", body).then(adopt);
+  return request<Schemas["SessionView"]>("POST", "/v1/session", body).then((view) => adopt(view, activeNode()));
 }
 
 /** Opens the session of a login link (`#link=`), of a page at another node (`#session=`), or of the cookie. */
@@ -36,9 +38,10 @@ export async function openSession(): Promise<Session> {
   const [link, token, call] = [fragment.get("link"), fragment.get("session"), fragment.get("talk")];
   if (link || token) history.replaceState(null, "", location.pathname + location.search);
   if (link) return logIn({ token: link });
-  if (token) connect({ token, nodes: [] });
+  if (token) setToken(token);
   if (token && call) savedCalls.import(call);
-  return viewedSession(adopt(await withSessionFailover(request<Session>("GET", "/v1/session"))));
+  const [session, responder] = await withSessionFailover(request<Session>("GET", "/v1/session"));
+  return viewedSession(adopt(session, responder));
 }
 
 /**
@@ -47,7 +50,7 @@ export async function openSession(): Promise<Session> {
  */
 export async function reloadAtLiveNode(session: Session, path = location.pathname + location.search) {
   if (!hasFailoverWorker()) await send("/v1/session").catch(() => undefined);
-  const isSameNode = hasFailoverWorker() || activeNode() === session.nodes[0];
+  const isSameNode = hasFailoverWorker() || activeNode() === location.origin;
   if (isSameNode) return path === location.pathname + location.search ? location.reload() : location.assign(path);
   const talk = savedCalls.export();
   location.assign(`${activeNode()}${path}#${new URLSearchParams({ session: session.token, talk })}`);

@@ -1,7 +1,9 @@
 // Sends each request to a node that responds.
 
+import { PROXY_PATIENCE_MS, PROXY_PAUSE_MS, isGatewayError, pause } from "../failover/gateway";
 import { t } from "../i18n";
 import { ApiError, toApiError } from "./error";
+import { activeNode, connection, isProxied, leaveNode, probeNodes, usableNodes } from "./nodes";
 import { encodePassword, needsPassword, withPassword } from "./password";
 
 /** How long a node may take before the request goes to the next node. */
@@ -15,34 +17,15 @@ const MAILING = /\/(invitation|people)(\?|$)/;
 /** These routes convert or carry a whole tenant, which takes minutes. Another node would start all over. */
 const WHOLE_TENANT = /^\/v1\/(imports|tenants\/[^/]+\/(archive|migration\/(rehearsal|returns)))(\?|$)/;
 
-let nodes = [location.origin];
-let active = location.origin;
 let token: string | undefined;
 let viewedUser: string | undefined;
 
-/** Dispatches `failover` when the active node changes, and `expired` when the server rejects the session. */
-export const connection = new EventTarget();
-
-export function connect(session: { token: string; nodes: string[] }) {
-  token = session.token;
-  nodes = session.nodes.length > 0 ? session.nodes : [location.origin];
-  active = nodes[0] ?? location.origin;
-}
+export const setToken = (secret: string) => void (token = secret);
 
 /** Narrows all requests, except those about the login itself, to what this user may read. */
 export const readAs = (email: string | undefined) => void (viewedUser = email);
 
-/** The base URL of the node that currently receives the requests. */
-export const activeNode = () => active;
-
 export const authorization = (): Record<string, string> => (token ? { authorization: `Bearer ${token}` } : {});
-
-/** Moves on to the next node if `node` is the active one. */
-export function leaveNode(node: string) {
-  if (node !== active || nodes.length < 2) return;
-  active = nodes[(nodes.indexOf(node) + 1) % nodes.length] ?? node;
-  connection.dispatchEvent(new Event("failover"));
-}
 
 /** Random hexadecimal digits. Unlike `crypto.randomUUID`, this also works on a page served over plain HTTP. */
 export const randomHex = (bytes: number) =>
@@ -75,24 +58,44 @@ function prepare(url: string, { method = "GET", body, condition, password, passp
   return { method, headers, body: file ?? JSON.stringify(body) };
 }
 
-/** Tries each node once. Throws an `ApiError` unless the response is a success. */
-export async function send(url: string, options: SendOptions = {}): Promise<Response> {
-  const init = prepare(url, options);
-  for (let left = nodes.length; left > 0; left -= 1) {
-    const node = active;
-    const isSlowRoute = CREDENTIALS.test(url) || MAILING.test(url);
-    const isSlow = options.slow || isSlowRoute || options.body instanceof Blob || left === 1;
-    const signal = WHOLE_TENANT.test(url) ? null : AbortSignal.timeout(isSlow ? LONG_TIMEOUT_MS : TIMEOUT_MS);
-    const response = await fetch(node + url, { ...init, signal }).catch(() => leaveNode(node));
-    if (!response) continue;
-    if (response.ok) return response;
-    const error = await toApiError(response);
-    if (needsPassword(error) && !options.password) {
-      return withPassword((password) => send(url, { ...options, password }), error);
+/**
+ * Tries each node once. At a proxy, it keeps trying for some seconds, because the proxy stands for all nodes. Returns
+ * nothing if no node has responded.
+ */
+async function deliver(url: string, init: RequestInit, isSlow: boolean): Promise<Response | undefined> {
+  const end = Date.now() + PROXY_PATIENCE_MS;
+  let isPatient = isProxied();
+  for (let left = usableNodes().length; ; left -= 1) {
+    const node = activeNode();
+    const isLast = isPatient ? Date.now() > end : left <= 1;
+    const signal = WHOLE_TENANT.test(url) ? null : AbortSignal.timeout(isSlow || isLast ? LONG_TIMEOUT_MS : TIMEOUT_MS);
+    const response = await fetch(node + url, { ...init, signal }).catch(() => undefined);
+    // A proxy's 504 to a request without a time limit means that the node is still at work.
+    if (response && (!isGatewayError(response) || (!signal && response.status === 504))) return response;
+    // Before the login, only such a response shows that there is a proxy.
+    const isNewProxy = response !== undefined && !isPatient;
+    isPatient ||= isNewProxy;
+    if (isPatient) {
+      probeNodes();
+      await pause(PROXY_PAUSE_MS);
     }
-    const isLogin = url.startsWith("/v1/session/");
-    if (response.status === 401 && token && !isLogin) connection.dispatchEvent(new Event("expired"));
-    throw error;
+    leaveNode(node);
+    if (isLast && !isNewProxy) return undefined;
   }
-  throw new ApiError(0, t("The server does not respond. Check your connection and try again"));
+}
+
+/** Throws an `ApiError` unless the response is a success. */
+export async function send(url: string, options: SendOptions = {}): Promise<Response> {
+  const hasSession = token !== undefined;
+  const isSlow = options.slow || CREDENTIALS.test(url) || MAILING.test(url) || options.body instanceof Blob;
+  const response = await deliver(url, prepare(url, options), isSlow);
+  if (!response) throw new ApiError(0, t("The server does not respond. Check your connection and try again"));
+  if (response.ok) return response;
+  const error = await toApiError(response);
+  if (needsPassword(error) && !options.password) {
+    return withPassword((password) => send(url, { ...options, password }), error);
+  }
+  const isLogin = url.startsWith("/v1/session/");
+  if (response.status === 401 && hasSession && !isLogin) connection.dispatchEvent(new Event("expired"));
+  throw error;
 }

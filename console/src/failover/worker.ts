@@ -1,6 +1,7 @@
 // The service worker that keeps the console loadable when the node in the address bar is down or frozen: it fetches
 // the page and its scripts from another node. It caches no files, so it never serves an outdated console.
 
+import { fetchPatiently } from "./gateway";
 import { listenForPush } from "./notifications";
 
 /** The parts of the service worker API in use. TypeScript cannot load its worker types together with the DOM's. */
@@ -19,6 +20,8 @@ declare const self: {
 const HEAD_START_MS = 700;
 /** After the own node has failed, it gets no head start for this long. */
 const AVOID_MS = 15_000;
+/** A browser behind a proxy may get no response at all from a node's own URL. */
+const TIMEOUT_MS = 10_000;
 const CACHE = "failover";
 /** A cache entry with the node list as its body, and the page's security headers, which CORS hides, as its headers. */
 const SETTINGS = "/failover-settings";
@@ -39,7 +42,7 @@ async function fromOtherNodes(path: string): Promise<Response> {
     .filter((node) => node !== location.origin)
     .map(async (node) => {
       // A cached copy from a visit to that node has no CORS headers.
-      const response = await fetch(`${node}${path}`, { cache: "no-store" });
+      const response = await fetch(`${node}${path}`, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS) });
       if (!response.ok) throw new Error(`${node} responded with ${response.status}`);
       return response;
     });
@@ -52,7 +55,7 @@ async function fromOtherNodes(path: string): Promise<Response> {
 
 async function fromAnyNode(request: Request, path: string): Promise<Response> {
   let hasOwnResponse = false;
-  const own = fetch(request).then((response) => {
+  const own = fetchPatiently(request).then((response) => {
     hasOwnResponse = true;
     ownNodeFailedAt = 0;
     return response;

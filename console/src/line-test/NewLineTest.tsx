@@ -1,6 +1,6 @@
 import { Button, Group, Modal, Stack, Text } from "@mantine/core";
 import { useState } from "react";
-import { type Schemas, api } from "../api";
+import { type Schemas, api, publicLink } from "../api";
 import { t, verbatim } from "../i18n";
 import { CopyField, FieldRow, FormDialog, NumberField, TextField, formatDateTime, useForm } from "../kit";
 
@@ -10,6 +10,7 @@ const DAY_S = 86_400;
 const DAYS_MAX = 30;
 
 function Created({ test: { name, url, expires_at }, onClose }: { test: LineTest; onClose: () => void }) {
+  const link = publicLink(url ?? "");
   return (
     <Modal opened title={t("Line test for {name}", { name })} size="lg" onClose={onClose} closeOnClickOutside={false}>
       <Stack>
@@ -21,12 +22,12 @@ function Created({ test: { name, url, expires_at }, onClose }: { test: LineTest;
         <CopyField
           label={t("Link")}
           description={t("The prospect opens it in a browser, without a login.")}
-          value={url ?? ""}
+          value={link}
         />
         <CopyField
           label={t("Command for a long probe")}
           description={t("Run it on a Linux computer at the prospect's site.")}
-          value={verbatim(`tandem line-test ${url} --duration 8h`)}
+          value={verbatim(`tandem line-test ${link} --duration 8h`)}
         />
         <Group justify="flex-end">
           <Button onClick={onClose}>{t("Done")}</Button>

@@ -1,6 +1,7 @@
 // Runs a line test in the browser. The node chooses each load, and stores each sample.
 
 import { ApiError, type Schemas } from "../api";
+import { responds } from "../api/nodes";
 import { t } from "../i18n";
 import { ask } from "../signup/visitor";
 import { Line, NoUdpError, sleep } from "./line";
@@ -21,19 +22,28 @@ async function post<T>(url: string, body: object): Promise<T> {
   return Promise.race([ask<T>(url, body), late]);
 }
 
-/** Opens a session at the page's own node, or else at another. Returns it with the link's URL at that node. */
+/** The other nodes that the browser can reach. Behind a proxy, there may be none. */
+async function otherNodes(link: Link): Promise<string[]> {
+  const others = link.nodes.filter((node) => new URL(node).origin !== location.origin);
+  const isUp = await Promise.all(others.map(responds));
+  return others.filter((_, index) => isUp[index]);
+}
+
+/** Opens a session at the page's origin, or else at another node. Returns it with the link's URL there. */
 async function openSession(link: Link, path: string, relayed: boolean): Promise<[Session, string]> {
   const body = { calls: callsTried(link), ...(relayed && { relayed }) };
-  let firstError: unknown;
-  for (const node of new Set([location.origin, ...link.nodes])) {
-    try {
-      return [await post<Session>(`${node}${path}/sessions`, body), node + path];
-    } catch (error) {
-      firstError ??= error;
-      if (error instanceof ApiError && error.status !== 0 && error.status < 500) break;
+  const openAt = async (url: string): Promise<[Session, string]> => [await post(`${url}/sessions`, body), url];
+  try {
+    return await openAt(path);
+  } catch (error) {
+    if (error instanceof ApiError && error.status !== 0 && error.status < 500) throw error;
+    // The origin gets a second try, because a proxy may have chosen another node meanwhile.
+    for (const node of [...(await otherNodes(link)), location.origin]) {
+      const opened = await openAt(node + path).catch(() => undefined);
+      if (opened) return opened;
     }
+    throw error;
   }
-  throw firstError;
 }
 
 /** `onStep` gets the calls of each step as it begins. A line without UDP gets a second run, through a TURN server. */

@@ -1,7 +1,7 @@
 import { Button } from "@mantine/core";
 import { Link2 } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Schemas, api, useTenant } from "../api";
+import { type Schemas, api, publicLink, useTenant } from "../api";
 import { CopyField, useAction } from "../kit";
 import { May } from "../kit/rights";
 
@@ -19,7 +19,7 @@ interface Props {
 export function LinkCreator({ label, action, token, description, disabled }: Props) {
   const tenant = useTenant();
   const link = useAction(() => api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body: token }));
-  if (link.data?.url) return <CopyField label={label} value={link.data.url} description={description} />;
+  if (link.data?.url) return <CopyField label={label} value={publicLink(link.data.url)} description={description} />;
   return (
     <May to="POST /v1/tenants/{tenant}/tokens">
       <Button

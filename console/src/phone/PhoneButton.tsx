@@ -5,11 +5,11 @@ const Softphone = lazy(() => import("./Softphone"));
 
 /** The softphone in the header. JsSIP loads only for a user with an extension. Unmounting it ends the call. */
 export function PhoneButton(): ReactElement | null {
-  const { phone, nodes } = useSession();
+  const { phone } = useSession();
   if (!phone) return null;
   return (
     <Suspense>
-      <Softphone account={phone} nodes={nodes} />
+      <Softphone account={phone} />
     </Suspense>
   );
 }

@@ -28,17 +28,16 @@ function useCurrentAccount(account: SipAccount, isInCall: boolean): SipAccount {
 }
 
 /** Runs the phone, and renders its header button and its panel. */
-export default function Softphone({ account: first, nodes }: { account: SipAccount; nodes: string[] }): ReactElement {
+export default function Softphone({ account: first }: { account: SipAccount }): ReactElement {
   const state = usePhoneState();
   const account = useCurrentAccount(first, Boolean(state.call));
   useShortcuts(state);
   const button = useRef<HTMLButtonElement>(null);
   const { extension, uri, username, password, push_key } = account;
   // Stopping the phone ends its call, so an equal session in a new object must not restart it.
-  const nodeList = nodes.join(" ");
   useEffect(
-    () => startPhone({ extension, uri, username, password, push_key }, nodeList.split(" ")),
-    [extension, uri, username, password, push_key, nodeList],
+    () => startPhone({ extension, uri, username, password, push_key }),
+    [extension, uri, username, password, push_key],
   );
   const close = (): void => {
     setPanelOpen(false);

@@ -3,6 +3,7 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { ApiError, type Schemas, apiUrl } from "../api";
 import { toApiError } from "../api/error";
+import { fetchPatiently } from "../failover/gateway";
 import { t } from "../i18n";
 
 export type Offer = Schemas["SignupOfferView"];
@@ -14,7 +15,7 @@ export const WELCOME_PATH = "/signup/welcome";
 /** A GET, or a POST if there is a body. */
 export async function ask<T>(url: string, body?: unknown): Promise<T> {
   const post = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
-  const response = await fetch(url, body === undefined ? {} : post).catch(() => undefined);
+  const response = await (body === undefined ? fetchPatiently(url) : fetch(url, post)).catch(() => undefined);
   if (!response) throw new ApiError(0, t("The server does not respond. Check your connection and try again"));
   if (!response.ok) throw await toApiError(response);
   const text = await response.text();

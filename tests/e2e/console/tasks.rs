@@ -78,6 +78,7 @@ specs! {
     people: "people" in start,
     phone: "phone" in start,
     privacy: "privacy" in start,
+    proxy: "proxy" in start,
     quality_reports: "quality-reports" in start_with_sample_data,
     reseller_language: "reseller-language" in start,
     server_messages: "server-messages" in start,

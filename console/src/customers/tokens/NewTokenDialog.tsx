@@ -2,7 +2,7 @@
 
 import { Button, Code, Modal, Stack, Text } from "@mantine/core";
 import { useState } from "react";
-import { ApiError, type Schemas, activeNode, api } from "../../api";
+import { ApiError, type Schemas, api } from "../../api";
 import { t, verbatim } from "../../i18n";
 import { CopyField, FormDialog, PickerField, SelectField, TextField, toSlug, useForm } from "../../kit";
 
@@ -13,7 +13,7 @@ const ACCESS = [
 ];
 
 function Secret({ tenant, token, onClose }: { tenant: string; token: string; onClose: () => void }) {
-  const url = `${activeNode() || location.origin}/v1/tenants/${tenant}/cdrs`;
+  const url = `${location.origin}/v1/tenants/${tenant}/cdrs`;
   const example = `curl -H "Authorization: Bearer $TOKEN" \\\n  ${url}`;
   return (
     <Modal opened size="lg" title={t("Copy your API token")} onClose={onClose} closeOnClickOutside={false}>

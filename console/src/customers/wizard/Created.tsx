@@ -2,7 +2,7 @@
 
 import { Button, Code, Group, Text } from "@mantine/core";
 import { Download } from "lucide-react";
-import { api, errorText, saveFile, useSession } from "../../api";
+import { api, publicLink, errorText, saveFile, useSession } from "../../api";
 import { t } from "../../i18n";
 import { CopyButton, CopyField, DescriptionList, Section, SimpleTable, useAction } from "../../kit";
 import { type Provisioned, invite } from "./provision";
@@ -46,7 +46,7 @@ function SoftphoneLink({ tenant, extension }: { tenant: string; extension: strin
     api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body: { extension, once: true } }),
   );
   if (link.data?.url)
-    return <CopyField label={t("Softphone link for {extension}", { extension })} value={link.data.url} />;
+    return <CopyField label={t("Softphone link for {extension}", { extension })} value={publicLink(link.data.url)} />;
   return (
     <Button size="xs" variant="default" loading={link.isPending} onClick={() => link.run()}>
       {t("Get softphone link")}

@@ -1,6 +1,6 @@
 import { Modal, Stack, Text } from "@mantine/core";
 import { useState } from "react";
-import { type Schemas, api, useAll, useTenant } from "../../api";
+import { type Schemas, api, publicLink, useAll, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, CopyField, FieldRow, Form, MultiPickerField, SimpleTable, TextField, useForm } from "../../kit";
 import { useNames } from "../../kit/names";
@@ -50,7 +50,11 @@ export default function DisplayLinks({ onClose }: { onClose: () => void }) {
           />
         )}
         {created?.url && (
-          <CopyField label={created.name} description={t("Copy it now. It is shown only once.")} value={created.url} />
+          <CopyField
+            label={created.name}
+            description={t("Copy it now. It is shown only once.")}
+            value={publicLink(created.url)}
+          />
         )}
         <Form form={form} submitLabel={t("Create link")}>
           <FieldRow>

@@ -3,7 +3,7 @@
 import { UA } from "jssip";
 import type { RTCSession } from "jssip/lib/RTCSession";
 import type { IncomingRTCSessionEvent, OutgoingRTCSessionEvent } from "jssip/lib/UA";
-import { type Schemas, leaveNode } from "../../api";
+import type { Schemas } from "../../api";
 import { t } from "../../i18n";
 import { closeCallNotifications, pushParameters, renewSubscription } from "../push";
 import { type CallState, type Command, type PhoneState, isThreeWay, normalizeNumber } from "../state";
@@ -45,10 +45,9 @@ export class Phone {
 
   constructor(
     private readonly account: SipAccount,
-    nodes: string[],
     private readonly onState: (state: PhoneState) => void,
   ) {
-    this.socket = new FailoverSocket(nodes);
+    this.socket = new FailoverSocket();
     this.socket.contactParameters = pushParameters(account);
     this.agent = new UA({
       sockets: this.socket,
@@ -60,7 +59,6 @@ export class Phone {
       session_timers: false,
     });
     this.socket.onMoved = () => this.agent.register();
-    this.socket.onLeft = leaveNode;
     this.socket.onReachable = (isReachable) => {
       if (isReachable === this.isReachable) return;
       this.isReachable = isReachable;

@@ -1,6 +1,7 @@
 // SIP over WebSocket (RFC 7118) with failover: one connection at a time, to a node that answers.
 
 import type { Socket } from "jssip";
+import { activeNode, isProxied, leaveNode, probeNodes, usableNodes } from "../../api/nodes";
 
 /** How long a node may take to accept the connection. */
 const CONNECT_TIMEOUT_MS = 2_000;
@@ -41,8 +42,6 @@ export class FailoverSocket implements Socket {
   ondisconnect: Socket["ondisconnect"] = () => {};
   ondata: Socket["ondata"] = () => {};
   onMoved = (): void => {};
-  /** Reports a node that was left while its connection was still open. */
-  onLeft: (node: string) => void = () => {};
   /** Reports false when no node accepts a connection, and true when one does. */
   onReachable: (isReachable: boolean) => void = () => {};
   /** Enables the keep-alives that detect a frozen node quickly. */
@@ -53,7 +52,7 @@ export class FailoverSocket implements Socket {
   private active?: { socket: WebSocket; node: string };
   /** A connection that is being opened. It replaces `active` only if that is still closed or silent by then. */
   private candidate?: WebSocket;
-  private next = 0;
+  private next = Math.max(usableNodes().indexOf(activeNode()), 0);
   private failures = 0;
   private timeouts = 0;
   private wasConnected = false;
@@ -65,8 +64,8 @@ export class FailoverSocket implements Socket {
   /** Requests that the next node must get if this one fails: a lost BYE leaves a call up, a lost REGISTER stalls. */
   private readonly unanswered = new Map<string, string>();
 
-  constructor(private readonly nodes: string[]) {
-    this.url = sipUrl(nodes[0] ?? location.origin);
+  constructor() {
+    this.url = sipUrl(activeNode());
     const { protocol, host } = new URL(this.url);
     this.via_transport = protocol === "wss:" ? "WSS" : "WS";
     this.sip_uri = `sip:${host};transport=ws`;
@@ -116,15 +115,18 @@ export class FailoverSocket implements Socket {
     const isUrgent = this.isInCall || this.unanswered.size > 0;
     this.ticksWithoutPong = isUrgent ? this.ticksWithoutPong + 1 : 0;
     if (isUrgent) this.active?.socket.send(PING);
+    // The results are there by the time that the node counts as frozen.
+    if (this.ticksWithoutPong === PONG_TICKS - 1) probeNodes();
     if (!this.isHealthy) this.tryNextNode();
   }
 
   private tryNextNode(): void {
     if (this.candidate || this.retry || !this.ticker) return;
-    if (this.nodes[this.next % this.nodes.length] === this.active?.node) this.next += 1;
-    const node = this.nodes[this.next++ % this.nodes.length] ?? location.origin;
+    const nodes = usableNodes();
+    if (nodes[this.next % nodes.length] === this.active?.node) this.next += 1;
+    const node = nodes[this.next++ % nodes.length] ?? location.origin;
     const socket = new WebSocket(sipUrl(node), "sip");
-    const rounds = Math.floor(this.timeouts / Math.max(this.nodes.length, 1));
+    const rounds = Math.floor(this.timeouts / nodes.length);
     const giveUp = (): void => {
       this.timeouts += 1;
       socket.close();
@@ -148,7 +150,8 @@ export class FailoverSocket implements Socket {
     this.candidate = undefined;
     if (!this.ticker || this.isHealthy) return;
     this.failures += 1;
-    if (this.failures % this.nodes.length !== 0) return this.tryNextNode();
+    probeNodes();
+    if (this.failures % usableNodes().length !== 0) return this.tryNextNode();
     this.onReachable(false);
     this.retry = setTimeout(() => {
       this.retry = undefined;
@@ -159,7 +162,7 @@ export class FailoverSocket implements Socket {
   private adopt(socket: WebSocket, node: string): void {
     if (this.active) {
       discard(this.active.socket);
-      this.onLeft(this.active.node);
+      leaveNode(this.active.node);
     }
     this.active = { socket, node };
     this.failures = this.ticksWithoutPong = 0;
@@ -169,6 +172,8 @@ export class FailoverSocket implements Socket {
     socket.onmessage = ({ data }) => this.receive(typeof data === "string" ? data : new TextDecoder().decode(data));
     socket.onclose = ({ code, reason }) => {
       this.active = undefined;
+      // A proxy has other nodes behind it, so it is the first choice again.
+      if (isProxied()) this.next = 0;
       if (this.ticker) this.tryNextNode();
       else this.ondisconnect(false, code, reason);
     };

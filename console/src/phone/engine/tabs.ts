@@ -10,7 +10,7 @@ import { Phone, type SipAccount } from "./phone";
 type TabMessage = { state: PhoneState } | { command: Command } | { wantsState: true };
 
 /** Starts the phone, or joins the one of another tab. Returns the function that stops it. */
-export function startPhone(account: SipAccount, nodes: string[]): () => void {
+export function startPhone(account: SipAccount): () => void {
   if (!isSecureContext) return showUnavailable();
   const name = verbatim(`phone ${account.uri}`);
   const channel = new BroadcastChannel(name);
@@ -26,7 +26,7 @@ export function startPhone(account: SipAccount, nodes: string[]): () => void {
   };
   const run = (): Promise<void> => {
     if (signal.aborted) return Promise.resolve();
-    phone = new Phone(account, nodes, share);
+    phone = new Phone(account, share);
     share(phone.state);
     return new Promise((release) => signal.addEventListener("abort", () => release()));
   };
