@@ -4,7 +4,7 @@ import { useEffect, useEffectEvent } from "react";
 import { isGatewayError } from "../failover/gateway";
 import { refreshLive } from "./cache";
 import { apiUrl } from "./client";
-import { activeNode, connection, leaveNode } from "./nodes";
+import { activeNode, connection, isProxied, leaveNode } from "./nodes";
 import { authorization } from "./transport";
 import type { Schemas, Session } from "./types";
 
@@ -42,9 +42,11 @@ async function follow(url: string, stop: AbortSignal) {
     const attempt = new AbortController();
     connection.addEventListener("moved", () => attempt.abort(), { signal: attempt.signal });
     const signal = AbortSignal.any([stop, attempt.signal]);
+    let wasOpen = false;
     try {
       const headers = { ...authorization(), ...(lastId && { "last-event-id": lastId }) };
       const response = await fetch(node + url, { headers, signal });
+      wasOpen = true;
       // After a proxy's error, the stream continues from the same event.
       if (isGatewayError(response)) leaveNode(node);
       else if (!response.ok || !response.body) lastId = "";
@@ -54,7 +56,8 @@ async function follow(url: string, stop: AbortSignal) {
           publish(event);
         }
     } catch {
-      if (!signal.aborted) leaveNode(node);
+      // A proxy also cuts streams while it is healthy, so only a failed reconnection counts there.
+      if (!signal.aborted && !(wasOpen && isProxied())) leaveNode(node);
     }
     attempt.abort();
     await new Promise((resolve) => setTimeout(resolve, RECONNECT_MS));

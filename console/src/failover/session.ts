@@ -24,7 +24,7 @@ async function fromNode(node: string, token: string): Promise<Served> {
   return [await response.json(), new URL(node).origin];
 }
 
-/** Returns the outcome of `request`, which goes to the page's node, unless that node is down and another one responds. */
+/** Returns the outcome of `request` to the page's node, unless that node is down and another one responds. */
 export async function withSessionFailover(request: Promise<Session>): Promise<Served> {
   const own = request.then((session): Served => [session, location.origin]);
   const remembered: Remembered | null = JSON.parse(sessionStorage.getItem(KEY) ?? "null");

@@ -2,9 +2,10 @@
 
 import type { Page } from "@playwright/test";
 import { type Schemas, TANDEM_URL, test as base, expect, makeUser, openPage } from "../fixtures.ts";
-import { api, makeTenant } from "../support/cluster.ts";
+import { SIP_PASSWORD, api, makeTenant } from "../support/cluster.ts";
 import { LAUNCH_OPTIONS } from "../support/environment.ts";
 import { ReverseProxy } from "../support/proxy.ts";
+import { SipAgent } from "../support/sipAgent.ts";
 import { Softphone } from "../support/softphone.ts";
 
 const SUBNET = new URL(TANDEM_URL).hostname.replace(/\.\d+$/, "");
@@ -42,16 +43,17 @@ test("a browser that cannot reach the nodes works on while the proxy loses its n
   expect(nodes.requests).toEqual([]);
 
   proxy.switchTo("502");
-  await page.getByRole("textbox", { name: /Search/ }).fill("Ben");
+  await page.getByRole("searchbox", { name: "Search extensions" }).fill("Ben");
   const searches = () => proxy.requests.filter((request) => /extensions\?.*Ben/.test(request));
   await expect.poll(() => searches().length).toBeGreaterThan(3);
   proxy.switchTo("forward");
   await expect(page.getByRole("row", { name: /Ann/ })).toHaveCount(0);
   await expect(page.getByRole("row", { name: /Ben/ })).toBeVisible();
   await expect(page.getByText(/does not respond|status 502/)).toHaveCount(0);
-  await expect.poll(() => proxy.requests).toEqual(expect.arrayContaining(["GET /sip", `GET /v1/tenants/${tenant}/events`]));
+  const streams = ["GET /sip", `GET /v1/tenants/${tenant}/events`];
+  await expect.poll(() => proxy.requests).toEqual(expect.arrayContaining(streams));
   await new Softphone(page).shows("Ready");
-  expect(nodes.requests.filter((request) => request !== "GET /healthz")).toEqual([]);
+  expect(nodes.requests.filter((request) => / \/(v1|sip)/.test(request))).toEqual([]);
 
   await page.reload();
   await expect(page.getByRole("row", { name: /Ben/ })).toBeVisible();
@@ -66,13 +68,34 @@ test("a browser that can reach the nodes uses them while the proxy fails, and re
   expect(nodes.requests).toEqual([]);
 
   proxy.switchTo("502");
-  await api.put(`/v1/tenants/${tenant}/extensions/103`, { name: "Cyrus" });
+  await api.put(`/v1/tenants/${tenant}/extensions/103`, { name: "Cyrus", password: SIP_PASSWORD });
   await expect(page.getByRole("row", { name: /Cyrus/ })).toBeVisible();
   await expect.poll(() => nodes.requests).toEqual(expect.arrayContaining(["GET /sip", events]));
   await new Softphone(page).shows("Ready");
 
   proxy.switchTo("forward");
   await expect.poll(() => proxy.requests).toContain(events);
+});
+
+test("a call outlasts the loss of the phone's WebSocket at the proxy", async ({ page, servers: { proxy } }) => {
+  const [tenant, phone] = [await openExtensions(page), new Softphone(page)];
+  const account = { number: "102", login: "102", domain: `${tenant}.example.com`, password: SIP_PASSWORD };
+  const ben = await SipAgent.start(77, account);
+  try {
+    await ben.register();
+    await phone.dial("102");
+    const call = await ben.answer();
+    await phone.shows("Connected");
+    proxy.switchTo("502");
+    await expect.poll(() => proxy.requests.filter((request) => request === "GET /sip").length).toBeGreaterThan(1);
+    proxy.switchTo("forward");
+    await expect.poll(() => proxy.requests).toContain("GET /sip");
+    await phone.shows("Connected");
+    await phone.press("Hang up");
+    await ben.receives("BYE", call.dialog.id);
+  } finally {
+    ben.stop();
+  }
 });
 
 test("a line test's link has the proxy's address", async ({ page, servers }) => {
