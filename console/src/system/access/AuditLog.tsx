@@ -82,6 +82,7 @@ export default function AuditLog() {
         columns={[
           { header: "Time", cell: ({ at }) => `${formatDate(at)}, ${formatTime(at)}` },
           { header: "Author", cell: ({ principal }) => <Author principal={principal} /> },
+          { header: "Address", secondary: true, cell: ({ address }) => address },
           { header: "Action", cell: ({ action }) => <Action action={action} /> },
           { header: "Key", secondary: true, cell: ({ action }) => <Key action={action} /> },
         ]}
