@@ -49,6 +49,8 @@ const onItem = (method: "PUT" | "DELETE", list: ListPath) => `${method} ${list}/
 
 const IRREGULAR_KINDS: Record<string, string> = {
   dunning_policies: "dunning_policy",
+  firmware: "firmware",
+  sip_proxies: "sip_proxy",
   stir_shaken: "stir_shaken_profile",
 };
 

@@ -3,6 +3,7 @@ import { CdrFeeds } from "./CdrFeeds";
 import { InnerNetworks } from "./InnerNetworks";
 import { Issuers } from "./Issuers";
 import { MailRelays } from "./MailRelays";
+import { SipProxies } from "./SipProxies";
 import { SpendCaps } from "./SpendCaps";
 
 export default function Settings() {
@@ -15,6 +16,7 @@ export default function Settings() {
           { value: "issuers", label: "Invoice issuers", content: <Issuers /> },
           { value: "caps", label: "Spend caps", content: <SpendCaps /> },
           { value: "networks", label: "Inner networks", content: <InnerNetworks /> },
+          { value: "proxies", label: "SIP proxies", content: <SipProxies /> },
         ]}
       />
     </Page>
