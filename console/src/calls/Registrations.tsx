@@ -2,10 +2,11 @@
 
 import { Text } from "@mantine/core";
 import { ShieldCheck, Smartphone } from "lucide-react";
-import { useSession } from "../api";
+import { type Schemas, useSession } from "../api";
 import { t } from "../i18n";
 import { DataTable, Page, PageTabs, StatusBadge, formatNumber, formatRelative, humanize } from "../kit";
 import { CustomerLink } from "./display";
+import { explainRefusal } from "./refusals";
 import { useScope } from "./scope";
 
 const STATES = [
@@ -48,12 +49,13 @@ function Registered({ tenant }: { tenant?: string }) {
   );
 }
 
-function Reason({ why, advice }: { why: string; advice: string }) {
+function Reason({ refused }: { refused: Schemas["RefusedView"] }) {
+  const { title, remedy } = explainRefusal(refused);
   return (
     <>
-      <StatusBadge tone="bad">{humanize(why)}</StatusBadge>
+      <StatusBadge tone="bad">{title}</StatusBadge>
       <Text size="xs" c="dimmed" maw={340} mt={4} style={{ whiteSpace: "normal" }}>
-        {advice.charAt(0).toUpperCase() + advice.slice(1).replaceAll("`", "")}
+        {remedy}
       </Text>
     </>
   );
@@ -71,7 +73,7 @@ function Refused({ tenant }: { tenant?: string }) {
       columns={[
         { header: t("SIP user"), sort: "user", cell: (one) => one.user },
         !tenant && { header: t("Customer"), sort: "tenant", cell: (one) => <CustomerLink tenant={one.tenant} /> },
-        { header: t("Reason"), sort: "why", cell: (one) => <Reason why={one.why} advice={one.advice} /> },
+        { header: t("Reason"), sort: "why", cell: (one) => <Reason refused={one} /> },
         { header: t("Phone"), secondary: true, cell: (one) => one.user_agent },
         { header: t("Source address"), cell: (one) => one.from },
         { header: t("Attempts"), sort: "count", align: "right", cell: (one) => formatNumber(one.count) },
@@ -80,7 +82,7 @@ function Refused({ tenant }: { tenant?: string }) {
       empty={{
         icon: ShieldCheck,
         title: t("No failed registrations"),
-        description: t("A denied phone, or one with a wrong password, extension or domain, is listed here for a day."),
+        description: t("Each refused phone is listed here for a day, with the remedy."),
       }}
     />
   );

@@ -1,6 +1,7 @@
 // The reasons why an extension's phone does not ring.
 
-import { type Schemas, errorText, useAll, useTenant } from "../../api";
+import { type Schemas, useAll, useTenant } from "../../api";
+import { explainRefusal } from "../../calls/refusals";
 import { t } from "../../i18n";
 import { formatDateTime, formatPhone, humanize } from "../../kit";
 import { type Names, useNames } from "../../kit/names";
@@ -42,8 +43,8 @@ function ofPhones(phones: Schemas["RegistrationView"][], { ring_mobile }: Extens
   };
 }
 
-function ofRefusal({ why, advice, from, last }: Schemas["RefusedView"]): Finding {
-  const reason = why === "wrong_password" ? t("Its SIP password is wrong.") : errorText(advice);
+function ofRefusal(refused: Schemas["RefusedView"]): Finding {
+  const [{ from, last }, reason] = [refused, explainRefusal(refused).remedy];
   return { text: t("A phone at {from} was refused on {time}. {reason}", { from, time: formatDateTime(last), reason }) };
 }
 
