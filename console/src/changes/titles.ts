@@ -5,6 +5,7 @@ import { t } from "../i18n";
 export const COMMON_TITLES: Record<string, string> = {
   display_name: t("Name"),
   caller_name_prefix: t("Caller name prefix"),
+  allowed_networks: t("Allowed networks"),
   alert_info: t("Distinctive ring"),
   callback: t("Callback number"),
   reception: t("Number for key 0"),

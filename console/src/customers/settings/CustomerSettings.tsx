@@ -6,6 +6,7 @@ import { t } from "../../i18n";
 import { FieldRow, Form, type FormErrors, Loaded, Page, PickerField, Section, TextField } from "../../kit";
 import { useField, useForm } from "../../kit";
 import { labelOf } from "../../kit/names";
+import { AllowedNetworks } from "../../pbx/AllowedNetworks";
 import { TransportField } from "../../pbx/phones/TransportField";
 import { RenameButton } from "../../pbx/RenameButton";
 import { type Customer, amountError, useManages } from "../account";
@@ -81,6 +82,7 @@ function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
           label={t("Transport of provisioned phones")}
           description={t("“Automatic” is the server's first transport. A phone's own setting takes precedence.")}
         />
+        <AllowedNetworks of="tenant" />
       </Section>
       <DialRulesSection {...{ form, saved, readOnly }} />
       <OutboundSection />

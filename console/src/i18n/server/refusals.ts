@@ -112,5 +112,8 @@ export const REFUSALS: Wordings = [
     /up to (\d+) `networks` that/,
     t("Enter up to $1 networks that do not overlap, none wider than /8 (IPv4) or /16 (IPv6)."),
   ],
+  [/a list of up to (\d+) networks/, t("Enter up to $1 addresses or networks, such as 198.51.100.0/24.")],
+  [/"([^"]*)" is neither an address nor/, t("$1 is neither an address nor a network such as 198.51.100.0/24.")],
+  [/"([^"]*)" has bits set behind its/, t("$1 is not the first address of its network.")],
   [/^must be within (\S+); your provider/, t("Use a name within $1. Your provider can enter another domain.")],
 ];

@@ -2,6 +2,7 @@ import { Checkbox, Group, Switch, Textarea } from "@mantine/core";
 import type { Schemas } from "../../api";
 import { t, verbatim } from "../../i18n";
 import { FieldRow, NumberField, Section, SelectField, SwitchField, useField } from "../../kit";
+import { AllowedNetworks } from "../AllowedNetworks";
 import { toOptions } from "../fields";
 import { useRecordingNote } from "../RecordSwitch";
 
@@ -83,6 +84,7 @@ export function Permissions() {
           options={toOptions(RECORDING)}
         />
       </FieldRow>
+      <AllowedNetworks of="extension" />
     </Section>
   );
 }
