@@ -6,6 +6,8 @@ import { CopyField, useAction } from "../kit";
 import { May } from "../kit/rights";
 
 interface Props {
+  /** Is added to the link, for a device that does not choose its file itself. */
+  file?: string;
   label: string;
   /** The button's label. */
   action: string;
@@ -16,10 +18,11 @@ interface Props {
 }
 
 /** A button that creates a secret link, and then shows it for copying. The server cannot show it again. */
-export function LinkCreator({ label, action, token, description, disabled }: Props) {
+export function LinkCreator({ file = "", label, action, token, description, disabled }: Props) {
   const tenant = useTenant();
   const link = useAction(() => api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body: token }));
-  if (link.data?.url) return <CopyField label={label} value={publicLink(link.data.url)} description={description} />;
+  if (link.data?.url)
+    return <CopyField label={label} value={publicLink(link.data.url) + file} description={description} />;
   return (
     <May to="POST /v1/tenants/{tenant}/tokens">
       <Button

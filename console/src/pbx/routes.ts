@@ -118,6 +118,12 @@ export const routes: PageRoute[] = [
     nav: { group: "system", order: 36, label: t("Phone overrides"), icon: SlidersHorizontal },
   },
   {
+    path: "/firmware",
+    needs: "GET /v1/firmware",
+    load: () => import("./phones/firmware/FirmwareList"),
+    nav: { group: "system", order: 37, label: t("Phone firmware"), icon: Router },
+  },
+  {
     ...page("blocklist", "GET /v1/tenants/{tenant}/blocklist", () => import("./blocklist/BlocklistPage")),
     ...entry(80, t("Blocklist"), Ban),
   },

@@ -17,10 +17,11 @@ export const STAFF_ONLY = `
   certificates/AllCertificates crm/connections/TemplateList
   customers/page/RerateDialog customers/settings/OldSystem customers/settings/DeleteCustomer
   dashboard/AlertHistory dashboard/AlertSilences dashboard/AlertThresholds dashboard/GettingStarted
-  pbx/phones/overrides/ privacy/Retention quality-reports/Deny shop/ports/ProgressDialog
+  pbx/phones/firmware/ pbx/phones/overrides/ privacy/Retention quality-reports/Deny shop/ports/ProgressDialog
   sms/Gateway speech/PromptSet speech/Service stir/Profiles stir/fields stir/routes
   system/access/Au system/access/Bans system/access/Staff system/access/Tokens system/access/roles
   system/settings/CdrFeeds system/settings/Inner system/settings/Mail system/settings/Settings system/settings/Spend
+  system/settings/Sip
   system/cluster/ system/demo/ system/resourceTexts system/routes trash/AllTrash
 `
   .trim()

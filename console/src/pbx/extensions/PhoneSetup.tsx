@@ -6,7 +6,7 @@ import { FormDialog, SecretField, Section, TextLink, formatMac, tenantPath, useF
 import { May } from "../../kit/rights";
 import { LinkCreator } from "../LinkCreator";
 import { AppCode } from "../phones/MobileApp";
-import { APP_VENDOR, modelLabel } from "../phones/models";
+import { isMobileApp, modelLabel } from "../phones/models";
 import { NewPhone } from "../phones/NewPhone";
 import { EXTENSION, type Extension } from "./extension";
 import { generatePassword } from "./password";
@@ -45,7 +45,7 @@ function DeskPhones({ number }: { number: string }) {
   const links = (isApp: boolean) =>
     devices
       .filter(({ extension, lines }) => extension === number || lines?.includes(number))
-      .filter(({ vendor }) => (vendor === APP_VENDOR) === isApp)
+      .filter(({ vendor }) => isMobileApp(vendor) === isApp)
       .map(({ mac, vendor, model }) => (
         <Group key={mac} fz="sm">
           <TextLink href={tenantPath(tenant, "phones", mac)}>{modelLabel(vendor, model)}</TextLink>
@@ -70,7 +70,7 @@ function DeskPhones({ number }: { number: string }) {
       </Section>
       <Section title={t("Mobile app")} description={t("A QR code sets up this extension on a mobile phone.")}>
         {links(true)}
-        <AppCode key={number} extension={number} />
+        <AppCode key={number} device={{ extension: number }} />
       </Section>
     </>
   );

@@ -2,13 +2,14 @@ import { Alert } from "@mantine/core";
 import { type Schemas, api, useGet, useMay, useTenant } from "../../api";
 import { PhoneLocationField, locationOf } from "../../emergency/fields";
 import { t } from "../../i18n";
-import { Form, Loaded, MultiPickerField, Page, PickerField, Section, SwitchField } from "../../kit";
+import { Form, Loaded, Page, PickerField, Section, SwitchField } from "../../kit";
 import { formatMac, tenantPath, useForm, useParam } from "../../kit";
 import { May } from "../../kit/rights";
 import { DeleteButton } from "../DeleteButton";
 import { Registrations } from "../extensions/Registrations";
+import { Lines } from "./Lines";
 import { ModelFields } from "./ModelFields";
-import { APP_VENDOR, DEVICE, isDect, keyCounts, modelKey, modelLabel } from "./models";
+import { DEVICE, adapterOf, isDect, isMobileApp, keyCounts, modelKey, modelLabel } from "./models";
 import { CONFIGURATION, Preview } from "./overrides/Preview";
 import { KeyProfileField, ModuleFields, PhoneKeys } from "./PhoneKeys";
 import { Provisioning } from "./Provisioning";
@@ -35,8 +36,8 @@ function PhoneForm({ phone }: { phone: Device }) {
     success: t("Phone saved"),
   });
   const { values } = form;
-  const isApp = phone.vendor === APP_VENDOR;
-  const hasKeys = !isApp && !isDect(values);
+  const isApp = isMobileApp(phone.vendor);
+  const hasKeys = !isApp && !isDect(values) && !adapterOf(values);
   return (
     <Form needs={`PUT ${DEVICE}`} form={form}>
       <Section title={t("Phone")}>
@@ -47,18 +48,7 @@ function PhoneForm({ phone }: { phone: Device }) {
           label={t("Extension")}
           placeholder={t("None: the phone is in stock")}
         />
-        {!isApp && (
-          <MultiPickerField
-            name="lines"
-            kind="extension"
-            label={t("Further lines")}
-            description={
-              hasKeys
-                ? t("The phone also rings for these extensions, and can call as each of them.")
-                : t("Handset 1 has the extension above, and handsets 2, 3 and so on have these.")
-            }
-          />
-        )}
+        {!isApp && <Lines phone={values} />}
         <PhoneLocationField />
         <TransportField
           name="transport"

@@ -1,16 +1,20 @@
 import { Alert, Text } from "@mantine/core";
 import { type Schemas, api, randomHex, useTenant } from "../../api";
-import { t } from "../../i18n";
+import { t, verbatim } from "../../i18n";
 import { ConfirmButton, Section, formatRelative } from "../../kit";
+import { May } from "../../kit/rights";
 import { LinkCreator } from "../LinkCreator";
 import { AdminPassword } from "./AdminPassword";
+import { PhoneFirmware } from "./firmware/PhoneFirmware";
 import { AppCode } from "./MobileApp";
-import { APP_VENDOR, DEVICE, VENDORS } from "./models";
+import { DEVICE, VENDORS, adapterOf, isMobileApp } from "./models";
 
 export function Provisioning({ phone }: { phone: Schemas["Device"] }) {
   const path = { tenant: useTenant(), key: phone.mac ?? "" };
   const vendor = VENDORS[phone.vendor ?? ""];
-  const isApp = phone.vendor === APP_VENDOR;
+  const isApp = isMobileApp(phone.vendor);
+  const adapter = adapterOf(phone);
+  const isGrandstreamAdapter = adapter && phone.vendor === "grandstream";
   const renew = (
     <ConfirmButton
       size="xs"
@@ -43,17 +47,23 @@ export function Provisioning({ phone }: { phone: Schemas["Device"] }) {
         <Alert color="yellow">{t("Assign an extension first. A phone in stock gets no configuration.")}</Alert>
       )}
       {isApp ? (
-        <AppCode mac={phone.mac} extension={phone.extension} />
+        <AppCode device={phone} />
       ) : (
         <LinkCreator
           label={t("Provisioning URL")}
           action={t("Create provisioning URL")}
           disabled={!vendor || !phone.extension}
           token={{ device: phone.mac }}
+          file={adapter && phone.vendor === "cisco" ? `${adapter.name}.cfg` : undefined}
           description={t("Enter it in the phone's web interface, under {setting}. It works once, within a day.", {
-            setting: vendor?.setting,
+            setting: isGrandstreamAdapter ? verbatim("Config Server Path") : vendor?.setting,
           })}
         />
+      )}
+      {vendor && (
+        <May to="GET /v1/firmware">
+          <PhoneFirmware phone={phone} />
+        </May>
       )}
       {vendor && phone.managed_security && <AdminPassword key={path.key} mac={path.key} />}
     </Section>

@@ -8,6 +8,8 @@ interface Vendor {
   label: string;
   /** The number of BLF keys by model. */
   models: Record<string, number>;
+  /** The number of ports of each analogue adapter, by a part of its model's name. */
+  ports?: Record<string, number>;
   /** The number of keys by expansion module. */
   modules?: Record<string, number>;
   /** Where the phone's web interface takes the provisioning URL. */
@@ -40,7 +42,11 @@ export const VENDORS: Record<string, Vendor> = {
   },
   grandstream: {
     label: "Grandstream",
-    models: { grp2601: 0, grp2612: 15, grp2613: 23, grp2614: 22, grp2615: 39, grp2616: 22, gxp2135: 31, gxp2170: 47 },
+    models: {
+      ...{ grp2601: 0, grp2612: 15, grp2613: 23, grp2614: 22, grp2615: 39, grp2616: 22, gxp2135: 31, gxp2170: 47 },
+      ...{ ht801: 0, ht801v2: 0, ht802: 0, ht802v2: 0, ht812: 0, ht814: 0, ht818: 0 },
+    },
+    ports: { ht801: 1, ht802: 2, ht812: 2, ht814: 4, ht818: 8 },
     modules: { gbx20: 40, gxp2200ext: 40 },
     setting: verbatim("Maintenance › Upgrade and Provisioning › Config Server Path"),
   },
@@ -58,7 +64,11 @@ export const VENDORS: Record<string, Vendor> = {
   },
   cisco: {
     label: "Cisco",
-    models: { 6821: 1, 6841: 3, 6851: 3, 6871: 5, 7821: 1, 7841: 3, 8841: 9, 8851: 9, 8861: 9 },
+    models: {
+      ...{ 6821: 1, 6841: 3, 6851: 3, 6871: 5, 7821: 1, 7841: 3, 8841: 9, 8851: 9, 8861: 9 },
+      ...{ ata191: 0, ata192: 0, spa112: 0, spa122: 0 },
+    },
+    ports: { ata191: 2, ata192: 2, spa112: 2, spa122: 2 },
     modules: { bekem: 36, "8800-a-kem": 28, "8800-v-kem": 28, "68kem": 28 },
     setting: verbatim("Voice › Provisioning › Profile Rule"),
   },
@@ -71,16 +81,33 @@ export const VENDORS: Record<string, Vendor> = {
     modules: { em20: 20, em50: 60 },
     setting: verbatim("System › Auto Provision › Static Provisioning Server"),
   },
+  gigaset: {
+    label: verbatim("Gigaset"),
+    models: { n610: 0, n670: 0, n770: 0, n870: 0 },
+    setting: verbatim("Settings › System › Provisioning and configuration › Provisioning server"),
+  },
 };
 
-/** The vendor of a device that is the mobile app. */
-export const APP_VENDOR = "linphone";
+/** The mobile apps, by their vendor. */
+export const APPS: Record<string, { label: string; model: string }> = verbatim({
+  linphone: { label: "Linphone", model: "mobile" },
+  acrobits: { label: "Groundwire", model: "groundwire" },
+});
+
+export const isMobileApp = (vendor = "") => Object.hasOwn(APPS, vendor);
 
 /** A Poly phone monitors at most this many numbers, with its modules. */
 const POLY_KEYS_MAX = 50;
 
 export const isDect = ({ vendor, model = "" }: Schemas["Device"]): boolean =>
-  vendor === "yealink" && /w(5[236]p|60|7|80|90)/.test(model.replaceAll("-", ""));
+  vendor === "gigaset" || (vendor === "yealink" && /w(5[236]p|60|7|80|90)/.test(model.replaceAll("-", "")));
+
+/** The name and the number of ports, if the device is an analogue adapter. */
+export function adapterOf({ vendor = "", model = "" }: Schemas["Device"]) {
+  const typed = modelKey(model).replaceAll("-", "");
+  const found = Object.entries(VENDORS[vendor]?.ports ?? {}).find(([name]) => typed.includes(name));
+  return found && { name: found[0], ports: found[1] };
+}
 
 /** The number of free keys of a phone and of each of its modules, if the console knows the model. */
 export function keyCounts({ vendor = "", model = "", lines, expansion_modules }: Schemas["Device"]) {
@@ -95,7 +122,7 @@ export function keyCounts({ vendor = "", model = "", lines, expansion_modules }:
 export const VENDOR_OPTIONS = Object.entries(VENDORS).map(([value, { label }]) => ({ value, label }));
 
 export function modelLabel(vendor = "", model = ""): string {
-  if (vendor === APP_VENDOR) return t("Mobile app");
+  if (isMobileApp(vendor)) return `${t("Mobile app")} (${APPS[vendor]?.label})`;
   return `${VENDORS[vendor]?.label ?? vendor} ${model.toUpperCase()}`.trim();
 }
 

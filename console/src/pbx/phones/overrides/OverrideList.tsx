@@ -7,13 +7,13 @@ import { type Schemas, api } from "../../../api";
 import { nameError } from "../../../customers/account";
 import { FieldRow, SelectField, TextField, formatMac, useField, useParam } from "../../../kit";
 import { ResourceTable } from "../../../system/ResourceTable";
-import { APP_VENDOR, VENDOR_OPTIONS, macKey, modelKey } from "../models";
+import { APPS, VENDOR_OPTIONS, macKey, modelKey } from "../models";
 
 type Override = Schemas["PhoneOverride"];
 
 const OF_PROVIDER = "/v1/phone-overrides/{key}";
 const OF_TENANT = "/v1/tenants/{tenant}/phone-overrides/{key}";
-const VENDORS = [...VENDOR_OPTIONS, { value: APP_VENDOR, label: "Linphone" }];
+const VENDORS = [...VENDOR_OPTIONS, ...Object.entries(APPS).map(([value, { label }]) => ({ value, label }))];
 const EXAMPLES: Record<string, string> = {
   yealink: "local_time.ntp_server1",
   grandstream: "P30",
