@@ -98,6 +98,7 @@ suite_interop() {
     ! is_ours || check "OpenAPI" tests/openapi/run "$debug/tandem"
     ! is_ours || try_asterisk
     ! is_ours || try_carrier
+    ! is_ours || try_proxies
     ! is_ours || try_g729
 }
 
@@ -123,6 +124,14 @@ try_carrier() {
             check "the strict carrier" tests/carrier/run "$debug/tandem"
     else
         echo "skipped: the strict carrier, because its namespaces need root"
+    fi
+}
+
+try_proxies() {
+    if [ "$(id -u)" = 0 ]; then
+        check "the proxies' installation" install_tools proxies && check "proxies" tests/proxies/run "$debug/tandem"
+    else
+        echo "skipped: the proxies, because their namespaces need root"
     fi
 }
 

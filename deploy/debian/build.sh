@@ -29,6 +29,9 @@ put 644 ../systemd/tandem.service usr/lib/systemd/system/tandem.service
 sed -i 's,/usr/local/bin/,/usr/bin/,; /^# One node/d' "$root/usr/lib/systemd/system/tandem.service"
 put 644 ../systemd/service-address.conf usr/share/doc/tandem/examples/service-address.conf
 put 644 ../coturn/turnserver.conf usr/share/doc/tandem/examples/turnserver.conf
+for file in nginx.conf haproxy.cfg kamailio.cfg dispatcher.list; do
+    put 644 "../proxies/$file" "usr/share/doc/tandem/examples/$file"
+done
 put 755 ../cloud/aws usr/share/tandem/cloud/aws
 put 755 ../cloud/hetzner usr/share/tandem/cloud/hetzner
 put 644 tandem.sysusers usr/lib/sysusers.d/tandem.conf

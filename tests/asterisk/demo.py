@@ -26,6 +26,7 @@ data = "data"
 listen = "{loopback}:7400"
 [api]
 listen = "{loopback}:8080"
+{api}
 [sip]
 udp = ["{address}:5060"]
 tcp = ["{address}:5060"]
@@ -43,6 +44,9 @@ API = f"http://{SUBNET}.2:8080"
 
 
 class Cluster:
+    # Further lines of each node's `[api]` table.
+    api_settings = ""
+
     def __init__(self, program, folder, authority):
         self.program, self.folder, self.authority = program, folder, authority
         self.demo = self.token = None
@@ -52,9 +56,8 @@ class Cluster:
         for name, address in NODES.items():
             host = f"{name}.{CLUSTER_NAME}"
             self.authority.issue(self.folder / name, f"DNS:{host}", f"DNS:{CLUSTER_NAME}")
-            config = CONFIG.format(
-                name=name, site=self.sites[name], loopback=LOOPBACKS[name], address=address, host=host
-            )
+            place = {"site": self.sites[name], "loopback": LOOPBACKS[name], "address": address, "host": host}
+            config = CONFIG.format(name=name, api=self.api_settings, **place)
             (self.folder / name / "tandem.toml").write_text(config)
         file, screen = self.folder / "apply.json", self.folder / "screen"
         file.write_text(json.dumps(apply_file, indent=2))
