@@ -2,12 +2,15 @@
 
 import { Text } from "@mantine/core";
 import { ShieldCheck, Smartphone } from "lucide-react";
-import { type Schemas, useSession } from "../api";
+import { Suspense, lazy } from "react";
+import { type Schemas, useAllows, useSession } from "../api";
 import { t } from "../i18n";
 import { DataTable, Page, PageTabs, StatusBadge, formatNumber, formatRelative, humanize } from "../kit";
 import { CustomerLink } from "./display";
 import { explainRefusal } from "./refusals";
 import { useScope } from "./scope";
+
+const PhoneTests = lazy(() => import("../phone-tests/PhoneTests"));
 
 const STATES = [
   { value: "ok", label: t("Online"), tone: "good" },
@@ -90,6 +93,12 @@ function Refused({ tenant }: { tenant?: string }) {
 
 export default function Registrations() {
   const tenant = useScope();
+  const seesTests = useAllows(tenant ? "GET /v1/tenants/{tenant}/phone-tests" : "GET /v1/phone-tests");
+  const tests = (
+    <Suspense>
+      <PhoneTests tenant={tenant} />
+    </Suspense>
+  );
   return (
     <Page
       title={t("Registrations")}
@@ -99,6 +108,7 @@ export default function Registrations() {
         tabs={[
           { value: "registered", label: t("Registered"), content: <Registered tenant={tenant} /> },
           { value: "failed", label: t("Failed registrations"), content: <Refused tenant={tenant} /> },
+          ...(seesTests ? [{ value: "tests", label: t("Phone tests"), content: tests }] : []),
         ]}
       />
     </Page>

@@ -6,6 +6,7 @@ export const COMMON_TITLES: Record<string, string> = {
   display_name: t("Name"),
   caller_name_prefix: t("Caller name prefix"),
   allowed_networks: t("Allowed networks"),
+  announce_recording: t("Announce recording on outbound calls"),
   alert_info: t("Distinctive ring"),
   callback: t("Callback number"),
   reception: t("Number for key 0"),

@@ -21,6 +21,7 @@ export const API_LABELS = new Map(
     day: t("Day"),
     device: t("Device"),
     "do not disturb": t("Do not disturb"),
+    dnd: t("Do not disturb"),
     domestic: t("Domestic"),
     extension: t("Extension"),
     failed: t("Failed"),

@@ -6,7 +6,7 @@ const SELF_CONTAINED = `
   i18n/server/ carriers/decks/ carriers/import/ commerce/ line-test/ customers/brand/ customers/plans/ customers/wizard/
   customers/CustomerList dashboard/Alert dashboard/alerts signup/ sso/ webhooks/ shop/ports/ microsoft/ privacy/
   crm/connections/ system/settings/ sms/ pbx/hours/ pbx/codes/FeatureCodesPage pbx/extensions/BulkChange
-  calls/refusals pbx/AllowedNetworks pbx/phones/MobileApp pbx/phones/Lines
+  calls/refusals pbx/AllowedNetworks pbx/phones/MobileApp pbx/phones/Lines pbx/codes/features phone-tests/
 `
   .trim()
   .split(/\s+/);

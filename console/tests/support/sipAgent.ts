@@ -15,6 +15,7 @@ export interface Account {
   domain: string;
   login: string;
   password: string;
+  userAgent?: string;
 }
 
 interface Dialog {
@@ -136,6 +137,7 @@ export class SipAgent {
         `Via: SIP/2.0/UDP ${this.address};branch=z9hG4bK-${branch};rport`,
         ...["Max-Forwards: 70", `From: ${dialog.from}`, `To: ${to}`, `Call-ID: ${dialog.id}`],
         ...[`CSeq: ${sequence} ${name}`, this.contact, ...more],
+        ...(this.account?.userAgent ? [`User-Agent: ${this.account.userAgent}`] : []),
       ];
       this.socket.send(textOf(lines, content), 5060, NODE);
     };

@@ -79,6 +79,7 @@ specs! {
     pbx_files: "pbx-files" in start,
     people: "people" in start,
     phone: "phone" in start,
+    phone_tests: "phone-tests" in start,
     privacy: "privacy" in start,
     proxy: "proxy" in start,
     quality_reports: "quality-reports" in start_with_sample_data,

@@ -205,6 +205,13 @@ export function RecordingSection(props: SectionProps) {
           <DurationField name="recording.keep" label={t("Delete after")} placeholder={t("Never")} />
         </FieldRow>
       )}
+      {props.form.values.recording && (
+        <SwitchField
+          name="announce_recording"
+          label={t("Announce recording on outbound calls")}
+          description={t("The called party and the user hear “This call is recorded”.")}
+        />
+      )}
     </Section>
   );
 }

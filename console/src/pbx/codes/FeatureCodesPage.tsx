@@ -1,6 +1,6 @@
 // The tenant's feature codes: a form for administrators, and a reference for everybody else.
 
-import { Code, Group, SimpleGrid, Switch, TextInput } from "@mantine/core";
+import { Code, Group, SimpleGrid, Switch, Text, TextInput } from "@mantine/core";
 import { type Schemas, api, useGet, useMay, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DescriptionList, FieldRow, Form, Loaded, Page, Section, SelectField } from "../../kit";
@@ -87,7 +87,19 @@ function Reference({ view: { active, caller_ids } }: { view: View }) {
   const slot = useFeatureCodes().slot("1");
   const example = ({ name, follows = "" }: Feature) => (name === "park" ? slot : `${active[name] ?? ""}${follows}`);
   const itemOf = (feature: Feature) =>
-    feature.name in active && { label: feature.label, value: <Code>{example(feature)}</Code> };
+    feature.name in active && {
+      label: feature.label,
+      value: (
+        <>
+          <Code>{example(feature)}</Code>
+          {feature.hint && (
+            <Text size="xs" c="dimmed">
+              {feature.hint}
+            </Text>
+          )}
+        </>
+      ),
+    };
   const callerIds = Object.entries(caller_ids).map(([key, did]) => ({
     label: formatPhone(did),
     value: <Code>{`${active.caller_id ?? ""}${key}*…`}</Code>,

@@ -7,9 +7,12 @@ export interface Feature {
   label: string;
   /** An example of what follows the code. */
   follows?: string;
+  /** How to go on after the code. */
+  hint?: string;
 }
 
 const NUMBER = "102";
+const TRANSFER = t("Hang up to complete the transfer, or press * to return.");
 
 export const PRESETS = [
   { value: "tandem", label: t("Standard") },
@@ -32,6 +35,8 @@ export const FEATURE_GROUPS: { title: string; features: Feature[] }[] = [
       { name: "speed_dial", label: t("Speed dial"), follows: "1" },
       { name: "call_return", label: t("Return the last call") },
       { name: "block_last_caller", label: t("Block the last caller") },
+      { name: "attended_transfer", label: t("Attended transfer during a call"), follows: `${NUMBER}#`, hint: TRANSFER },
+      { name: "phone_test", label: t("Test this phone") },
     ],
   },
   {

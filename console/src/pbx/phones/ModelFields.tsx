@@ -1,8 +1,11 @@
 import { Autocomplete, Select } from "@mantine/core";
+import { Suspense, lazy } from "react";
 import { useAll, useMay } from "../../api";
 import { t } from "../../i18n";
 import { FieldRow, useField } from "../../kit";
 import { VENDORS, VENDOR_OPTIONS } from "./models";
+
+const ModelTests = lazy(() => import("../../phone-tests/ModelTests"));
 
 /** The `vendor` and `model` of the surrounding form. A model that is not suggested can be typed. */
 export function ModelFields({ required }: { required?: boolean }) {
@@ -19,27 +22,34 @@ export function ModelFields({ required }: { required?: boolean }) {
     model.onChange(undefined);
   };
   return (
-    <FieldRow>
-      <Select
-        label={t("Vendor")}
-        placeholder={t("Choose a vendor")}
-        required={required}
-        clearable={!required}
-        allowDeselect={false}
-        data={[...VENDOR_OPTIONS, ...unknown]}
-        error={vendor.error}
-        value={vendor.value ?? null}
-        onChange={chooseVendor}
-      />
-      <Autocomplete
-        label={t("Model")}
-        placeholder={t("Choose or type a model")}
-        required={required}
-        data={[...new Set(models)].map((name) => name.toUpperCase())}
-        error={model.error}
-        value={model.value?.toUpperCase() ?? ""}
-        onChange={(next) => model.onChange(next.toLowerCase() || undefined)}
-      />
-    </FieldRow>
+    <>
+      <FieldRow>
+        <Select
+          label={t("Vendor")}
+          placeholder={t("Choose a vendor")}
+          required={required}
+          clearable={!required}
+          allowDeselect={false}
+          data={[...VENDOR_OPTIONS, ...unknown]}
+          error={vendor.error}
+          value={vendor.value ?? null}
+          onChange={chooseVendor}
+        />
+        <Autocomplete
+          label={t("Model")}
+          placeholder={t("Choose or type a model")}
+          required={required}
+          data={[...new Set(models)].map((name) => name.toUpperCase())}
+          error={model.error}
+          value={model.value?.toUpperCase() ?? ""}
+          onChange={(next) => model.onChange(next.toLowerCase() || undefined)}
+        />
+      </FieldRow>
+      {vendor.value && model.value && (
+        <Suspense>
+          <ModelTests vendor={vendor.value} model={model.value} />
+        </Suspense>
+      )}
+    </>
   );
 }
