@@ -22,7 +22,7 @@ const GREETING_S: u32 = 10;
 /// The callee names that routing gives to the feature codes that change a setting.
 const SETTING_CODES: [&str; 3] = ["Settings", "Hot desk", "Ring groups"];
 /// The callee names of the other feature codes that Tandem serves itself.
-const OTHER_CODES: [&str; 4] = ["Supervision", "Call return", "Directory", "Voicemail"];
+const OTHER_CODES: [&str; 5] = ["Supervision", "Call return", "Directory", "Voicemail", "Phone test"];
 
 /// How a call ended for its caller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -115,7 +115,11 @@ pub fn decisions(cdr: &Cdr) -> impl Iterator<Item = (ClusterTime, &Decision)> {
 /// Whether the CDRs of one call show that its interaction is [`CallOutcome::Answered`], whatever the tenant's resources
 /// and the interaction's other calls are.
 pub fn proves_answer<'a>(mut call: impl Iterator<Item = &'a Cdr> + Clone) -> bool {
-    let is_handed_on = call.clone().flat_map(decisions).any(|(_, one)| one.kind == DecisionKind::Transfer);
+    // A customer who is called back answers, and then waits in the queue.
+    let is_outbound = call.clone().any(|cdr| cdr.direction == CallDirection::Outbound);
+    let is_handed_on = call.clone().flat_map(decisions).any(|(_, one)| {
+        one.kind == DecisionKind::Transfer || (is_outbound && one.kind == DecisionKind::Queue)
+    });
     !is_handed_on && call.any(has_conversation)
 }
 
@@ -124,12 +128,13 @@ fn has_conversation(cdr: &Cdr) -> bool {
     has_callees_audio(cdr) || decisions(cdr).any(|(_, decision)| is_joined(decision.kind))
 }
 
-/// Whether the caller was transferred to somebody whom it never reached: it gave up, or ended at a mailbox. A transfer
-/// to an announcement or a menu is no such case.
+/// Whether the caller was transferred to, or called back for, somebody whom it never reached: it gave up, or ended at a
+/// mailbox. A transfer to an announcement or a menu is no such case.
 fn is_left_waiting(cdrs: &[Cdr]) -> bool {
-    use DecisionKind::{Conference, Connected, Mailbox, Parked, Queue, RingGroup, Transfer};
+    use DecisionKind::{Callback, Conference, Connected, Mailbox, Parked, Queue, RingGroup, Transfer};
     let all = || cdrs.iter().flat_map(decisions);
-    let Some((since, transfer)) = all().filter(|(_, one)| one.kind == Transfer).max_by_key(|(at, _)| *at)
+    let Some((since, transfer)) =
+        all().filter(|(_, one)| matches!(one.kind, Transfer | Callback)).max_by_key(|(at, _)| *at)
     else {
         return false;
     };
@@ -142,12 +147,16 @@ fn is_left_waiting(cdrs: &[Cdr]) -> bool {
         return false;
     }
     let later = || all().filter(|(at, _)| *at >= since).map(|(_, one)| one);
-    let is_person = |one: &Decision| one.kind == Connected && !is_call_flow(cdrs, &one.party);
+    let is_called_back = |one: &Decision| {
+        transfer.kind == Callback && cdrs.first().is_some_and(|cdr| cdr.from.number == one.party)
+    };
+    let is_person =
+        |one: &Decision| one.kind == Connected && !is_call_flow(cdrs, &one.party) && !is_called_back(one);
     let has_rung = |cdr: &Cdr| cdr.end >= since && cdr.answer.is_none() && !cdr.is_stream();
     let waits =
         |one: &Decision| matches!(one.kind, Queue | RingGroup | Mailbox | Parked) && one.result != "login";
     !later().any(|one| is_person(one) || one.kind == Conference)
-        && (later().any(waits) || cdrs.iter().any(has_rung))
+        && (transfer.kind == Callback || later().any(waits) || cdrs.iter().any(has_rung))
 }
 
 /// The endpoints tell a callee's audio from the early media of a carrier that did not answer.
@@ -400,7 +409,21 @@ fn is_call_flow(cdrs: &[Cdr], number: &str) -> bool {
     // A PSTN party that has not confirmed the call has answered too.
     let own = cdrs.iter().filter(|cdr| cdr.direction != CallDirection::Outbound);
     let mut answered = own.filter(|cdr| is_answered(cdr) && cdr.to.number == number && is_alone(cdr));
+    // The number may have forwarded the consultation to a flow or a mailbox, which has answered under its own.
+    let has_reached_nobody = |timed: &Cdr| {
+        let own = || cdrs.iter().filter(|cdr| cdr.call == timed.call);
+        own().any(|cdr| is_answered_locally(cdrs, cdr))
+            && !own().any(|cdr| has_connected(timed, &cdr.to.number))
+    };
+    let is_to_number = |timed: &&Cdr| {
+        timed.summary.as_ref().is_some_and(|one| one.timeline.dialled() == number)
+            || timed.to.number == number
+    };
     answered.any(|cdr| with_timeline(cdrs, cdr.call).is_some_and(|timed| !has_connected(timed, number)))
+        || cdrs
+            .iter()
+            .filter(is_to_number)
+            .any(|timed| is_consultation(cdrs, timed) && has_reached_nobody(timed))
 }
 
 /// Whether the attempt rang, or reached a call flow, without a fault.

@@ -32,7 +32,15 @@ impl Callback {
             // A call that Tandem has refused never reached the caller's network.
             let has_left = cdr.answer.is_some() || !cdr.carriers.is_empty() || is_unanswered_cause(cdr.cause);
             let (by, is_answered) = (cdr.from.clone(), is_accepted_outbound(cdr));
-            return has_left.then_some(Callback { interaction, at, by, is_answered, is_by_caller: false });
+            // The queue has called back, and then had no agent for the customer.
+            let is_in_vain = is_answered && interaction == call.id;
+            return (has_left && !is_in_vain).then_some(Callback {
+                interaction,
+                at,
+                by,
+                is_answered,
+                is_by_caller: false,
+            });
         }
         let summary = cdr.summary.as_deref().filter(|summary| summary.direction == CallDirection::Inbound)?;
         let calls_again = is_caller(summary.from.as_ref().unwrap_or(&cdr.from)) && at > call.start;
