@@ -136,7 +136,9 @@ impl Conferences {
             if usize::try_from(capacity).is_ok_and(|capacity| others >= capacity) {
                 return emit_conference_event(step, call, &conference, ConferenceEventKind::Full);
             }
-            let muted = others > 0 && settings.as_ref().is_some_and(|room| room.pages);
+            let pages = settings.as_ref().is_some_and(|room| room.pages);
+            let is_late = self.is_too_late(common, calls, call, &conference, pages);
+            let muted = (others > 0 || is_late) && pages;
             let participant = ParticipantRecord {
                 room: conference,
                 since: step.now,
@@ -145,10 +147,29 @@ impl Conferences {
                 holds_lock: false,
             };
             emit_conference_event(step, call, &participant.room, ConferenceEventKind::Entered);
+            if is_late {
+                emit_conference_event(step, call, &participant.room, ConferenceEventKind::Over);
+            }
             call.participant = Some(participant);
             if let Some(room) = settings.filter(|_| others == 0) {
                 calls.conference_dial_out(common, nodes, queues, step, call, &room);
             }
+        }
+    }
+
+    /// Whether the room has called this party, and has since sent such parties away: a page has ended, or the last
+    /// extension has left a PSTN party alone.
+    fn is_too_late(&self, common: &Common, calls: &Calls, call: &Call, room: &str, pages: bool) -> bool {
+        let scheduled = common.find::<ScheduledCall>(call.tenant, &call.scheduled_call);
+        if legacy::keeps_late_parties(common) || !scheduled.is_some_and(|one| one.is_conference_dial_out) {
+            return false;
+        }
+        let is_own = |one: &Call| common.extension(call.tenant, &calls.party_in_flow(one).number).is_some();
+        let mut others =
+            self.participants_of(calls, call.tenant, room).filter(|(other, _)| other.id != call.id);
+        match pages {
+            true => others.all(|(_, participant)| participant.muted),
+            false => !is_own(call) && !others.any(|(other, _)| is_own(other)),
         }
     }
 
