@@ -5,11 +5,26 @@ use super::usage::expiring;
 use super::{TenantShares, legacy, resale};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::EXPIRED_PER_TICK_MAX;
-use crate::config::{Common, DynResource, Kind, Tenant, remove_one};
+use crate::config::{Common, DynResource, Kind, Tenant, VoicemailMessage, remove_one};
 use crate::event::EventKind;
-use crate::ids::TenantId;
+use crate::ids::{CallId, TenantId};
 use crate::outcome::Refusal;
 use crate::tables::State;
+
+/// How many messages a share can exceed its limit by.
+const ADMITTED_MESSAGES_MAX: usize = 1_000;
+/// A message is stored within this time of its start, also if its node is lost.
+const ADMITTED_FOR_MS: u64 = 3_600_000;
+
+/// Whether a caller has just left this message. Its room was checked before the recording, and the caller has been told
+/// that it is saved.
+fn is_admitted_message(common: &Common, step: &ApplyStep<'_>, one: &DynResource) -> bool {
+    one.downcast::<VoicemailMessage>().is_some_and(|message| {
+        message.call != CallId::default()
+            && step.now.since_ms(message.time) < ADMITTED_FOR_MS
+            && !legacy::refuses_admitted_messages(common)
+    })
+}
 
 /// Refuses a new resource for which its owner has no room. Returns whether a share limits the resource's table.
 ///
@@ -27,7 +42,10 @@ pub(crate) fn admit(
         resale::check(state, tenant).map_err(|shortage| shortage.refuse(step))?;
     }
     let Bound::Share(share) = of_resource(one.kind()) else { return Ok(false) };
-    let room = TenantShares::of(&state.common, &state.commerce, owner).check_resources(share);
+    let usage = &state.index().usage;
+    let spare = if is_admitted_message(state, step, one) { ADMITTED_MESSAGES_MAX } else { 0 };
+    let (own, all) = (usage.of(owner, share).saturating_sub(spare), usage.total(share).saturating_sub(spare));
+    let room = TenantShares::of(&state.common, &state.commerce, owner).check(share, own, all);
     let Err(shortage) = room else { return Ok(true) };
     if one.is_update_only() || state.config().get(one.kind(), owner, one.key()).is_some() {
         return Ok(true);

@@ -6,3 +6,8 @@ crate::before_version! { 5:
     /// A tick does not delete expired tokens.
     pub fn keeps_expired_tokens;
 }
+
+crate::before_version! { 7:
+    /// A message is refused if others have filled the share while it was recorded.
+    pub(super) fn refuses_admitted_messages;
+}
