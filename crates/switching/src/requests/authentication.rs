@@ -86,7 +86,7 @@ impl NonceUse {
     }
 }
 
-/// What another node says about the use of its nonce.
+/// The issuing node's reply about the use of its nonce.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum IssuerSays {
     #[default]
@@ -102,9 +102,17 @@ pub enum IssuerSays {
 /// The capacity for used nonces: several times the number of phones that register at one node within [`NONCE_MS`].
 pub const USED_NONCES_MAX: usize = 400_000;
 
-/// A nonce's salt: the issuing node's ID, followed by random bits.
+/// A nonce's salt: the low bits of the issuing node's ID, followed by random bits.
 pub fn salt(node: NodeId, random: u64) -> u64 {
     (node.0 << NODE_BITS) | (random >> (64 - NODE_BITS))
+}
+
+/// The node that has issued a nonce with this salt. One that has left the cluster gets an ID that no node has.
+pub(super) fn issuer_of(state: &State, own: NodeId, salted: u64) -> NodeId {
+    let mut nodes = std::iter::once(own).chain(state.nodes.records().keys().copied());
+    nodes
+        .find(|node| salt(*node, 0) >> NODE_BITS == salted >> NODE_BITS)
+        .unwrap_or(NodeId(salted >> NODE_BITS))
 }
 
 /// The number of random bits in a salt.
@@ -152,7 +160,7 @@ pub fn authenticate(
     let (NonceState::Fresh { issued_ms }, Some(count)) = (nonce, credentials.nonce_count()) else {
         return challenged(true);
     };
-    let issuer = NodeId(NonceKey::salt_of(credentials.nonce).unwrap_or_default() >> NODE_BITS);
+    let issuer = issuer_of(state, nonces.node, NonceKey::salt_of(credentials.nonce).unwrap_or_default());
     let (nonce, username) = (credentials.nonce.to_owned(), credentials.username.to_owned());
     let used = NonceUse { issuer, issued_ms, nonce, username, count };
     let is_first = match nonces.issuer {
