@@ -86,8 +86,7 @@ async fn create(
         )
     })?;
     let mut shown = LineTestView::of(&view, &id, link, false);
-    let node = view.nodes.records().get(&api.cluster.node_id());
-    shown.url = node.map(|node| format!("{}/line-test/{secret}", node.api_url));
+    shown.url = Some(format!("{}/line-test/{secret}", api.cluster.public_url()));
     Ok(JsonResponse::created(done.position, shown))
 }
 
