@@ -855,8 +855,8 @@ const ACTORS: &[Metric] = &[
     .by(&["service"]),
     counter(
         "tandem_job_tasks_total",
-        "Finished tasks of a background job. `service` is `account-reviews`, `archive-moves`, `archive-periods`, \
-         `backup-checks`, `backups`, `billing-periods`, `calendars`, \
+        "Finished tasks of a background job. `service` is `account-reviews`, `agent-presence`, `archive-moves`, \
+         `archive-periods`, `backup-checks`, `backups`, `billing-periods`, `calendars`, \
          `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `certificates`, `crm-logging`, \
          `emergency-addresses`, `erasure-retention`, `invitations`, \
          `invoices`, `mail`, `mobile-hours`, `night-modes`, `notices`, `object-stores`, `transcripts`, `webhooks`, \

@@ -8,6 +8,7 @@
 //!
 //! This crate never knows SIP, calls or actors.
 
+mod agent_presence;
 mod alerts;
 mod archive_periods;
 mod bundles;
@@ -121,6 +122,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, certificates::Orders::new(egress)),
         Service::of(cluster, certificates::Advice(egress.clone())),
         Service::of(cluster, moves::Moves::new(egress)),
+        Service::inside(cluster, agent_presence::AgentPresence(cluster.clone())),
         Service::inside(cluster, mobile_hours::MobileHours(cluster.clone())),
         Service::inside(cluster, night_modes::NightModeEnds(cluster.clone())),
         Service::of(cluster, queue_reports::QueueReports(egress.clone())),

@@ -151,6 +151,7 @@ impl State {
             }
             Command::OfferCalls { tenant } => {
                 self.distribute_calls(step, *tenant);
+                crate::queues::presence::follow_all(self, *tenant);
                 Ok(crate::outcome::Reply::Done)
             }
             Command::RingGroup(tenant, action) => self.ring_groups.apply(&self.common, *tenant, action),

@@ -9,7 +9,9 @@ pub mod log;
 pub(crate) mod members;
 mod misses;
 pub mod mobiles;
+mod offers;
 mod old_system;
+pub mod presence;
 pub(crate) mod queue;
 pub(crate) mod statistics;
 pub(crate) mod unavailable;
@@ -27,7 +29,7 @@ use tandem_encoding::Record;
 
 pub use action::{QueueAction, QueueLogin};
 pub use audience::{DisplayLink, ReportMail, ReportPeriod};
-pub use members::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
+pub use members::{Absence, Agent, AgentState, Presence, QueueStage, QueueStats, Queued, StatsSubject};
 pub use workplace::QueueThresholds;
 
 /// A caller's position has the order of arrival in this many low bits, and the priority above them.

@@ -153,6 +153,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         "account-reviews",
         "night-modes",
         "mobile-hours",
+        "agent-presence",
         "certificates",
         "acme-certificates",
         "acme-challenges",

@@ -176,6 +176,8 @@ pub(super) fn close_call(
     }
     step.event(Some(call.tenant), EventKind::CallEnded(call_info(&call), last));
     end_scheduled_call(&mut state.common, &mut state.queues, step, &call, last);
+    let parties = call.attempts.values().map(|attempt| &attempt.to).chain([&call.from]);
+    crate::queues::presence::follow(state, call.tenant, parties.map(|party| party.number.as_str()));
     state.distribute_calls(step, call.tenant);
     u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
 }

@@ -40,7 +40,7 @@ const CALLBACK_TTL_MS: u64 = 24 * 3_600_000;
 
 impl ScheduledCall {
     /// Whether the call is due, and no node is placing it.
-    fn is_due(&self, now: ClusterTime) -> bool {
+    pub(crate) fn is_due(&self, now: ClusterTime) -> bool {
         self.at <= now
             && self.call.is_none()
             && self.dispatched_at.is_none_or(|dispatched| now.since_ms(dispatched) > DISPATCH_TIMEOUT_MS)

@@ -116,6 +116,7 @@ impl State {
         let mut notified = std::collections::BTreeSet::new();
         for id in touched {
             self.distribute_calls(step, id);
+            crate::queues::presence::follow_settings(self, id);
             if let Some(tenant) = self.tenant(id)
                 && notified.insert(id)
             {

@@ -10,32 +10,33 @@ use tandem_callflow::{QueueStepState, StepState, reason};
 
 use super::log::{QueueCall, QueueResult};
 use super::misses::is_blocked;
+use super::offers::next_offer;
 use super::old_system;
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
 use crate::calls::lifecycle::call_info;
 use crate::calls::{Attempt, Call, CallDirection, Calls, LegDirection, LegRecord, StepKind};
-use crate::config::{Common, Kind, Queue, QueueAgent, QueueStrategy, Reference};
+use crate::config::{Common, Kind, Queue, QueueAgent, Reference};
 use crate::event::{CallInfo, EventKind, QueueEvent, QueueEventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Reply};
 use crate::queues::{Absence, Agent, AgentState, QueueStage, Queued, Queues, legacy};
 use crate::tables::State;
 
-/// How many waiting callers are searched for one that an idle agent can take.
-const SKILL_SEARCH_MAX: usize = 100;
-/// The longest that an offer to all waits for the end of a call that was linked to the caller's.
-const UNLINKING_MS: u64 = 1_000;
-
 impl Call {
     /// The state of the `queue` step, if the call flow is at one.
-    fn queue_step(&self) -> Option<&QueueStepState> {
+    pub(super) fn queue_step(&self) -> Option<&QueueStepState> {
         match &self.program.path.last()?.kind {
             StepKind::Named(StepState::QueueStep(step_state)) => {
                 step_state.is_in_queue().then_some(step_state)
             }
             StepKind::Named(_) | StepKind::Dial { .. } => None,
         }
+    }
+
+    /// The number that the call's first caller has dialled.
+    pub(super) fn dialled(&self) -> &str {
+        Some(self.timeline.dialled()).filter(|dialled| !dialled.is_empty()).unwrap_or(&self.to.number)
     }
 
     /// Withdraws the current offer, because the node that was ringing the agents has lost the call.
@@ -77,6 +78,7 @@ impl State {
             check_len("absence", why, DISPLAY_NAME_MAX)?;
         }
         self.queues.set_absence(&self.common, step, (tenant, number), absence);
+        super::presence::follow(self, tenant, [number]);
         self.distribute_calls(step, tenant);
         Ok(Reply::Done)
     }
@@ -97,6 +99,7 @@ impl State {
     pub(crate) fn distribute_calls(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
         self.place_callbacks(step, tenant);
         let mut queues = self.queues.queues_with_callers(tenant);
+        let has_callers = !queues.is_empty();
         queues.sort_by_key(|(_, name)| {
             Reverse(self.find::<Queue>(tenant, name).and_then(|queue| queue.priority))
         });
@@ -118,6 +121,9 @@ impl State {
                 );
                 self.put_call(call);
             }
+        }
+        if has_callers {
+            super::presence::follow_offers(self, tenant, step.now);
         }
     }
 
@@ -221,8 +227,7 @@ impl Queues {
         let position = self.next_position(common, priority);
         self.last_position = self.last_position.saturating_add(1);
         let draft = (!legacy::predates_log(common)).then(|| {
-            let (caller, dialled) = (calls.party_in_flow(call).number.clone(), call.timeline.dialled());
-            let dialled = if dialled.is_empty() { &call.to.number } else { dialled }.to_owned();
+            let (caller, dialled) = (calls.party_in_flow(call).number.clone(), call.dialled().to_owned());
             Box::new(QueueCall {
                 id: position,
                 queue: queue.clone(),
@@ -321,6 +326,8 @@ impl Queues {
                 let is_behind_link =
                     || !legacy::overlooks_linked_agents(common) && calls.is_forwarded_behind_link(call, &by);
                 if legs.any(|leg| leg.stands_for(&by) && is_present(leg)) || is_behind_link() {
+                    let draft = queued.draft.as_deref_mut().filter(|_| !legacy::keeps_first_caller(common));
+                    draft.into_iter().for_each(|draft| draft.follow_caller(calls, call, &by));
                     call.queued = Some(queued);
                 } else {
                     self.start_wrap_up(common, step, call, &queued, by, answered);
@@ -404,6 +411,10 @@ impl Queues {
             agent.last_served = step.now;
             agent.wrap_up_until = agent.wrap_up_until.max(step.now.plus_ms(wrap_up_ms));
         }
+        // A pause that was asked for during the call begins at once, and no second counts twice.
+        let is_absent =
+            self.agents.get(&(call.tenant, by.clone())).is_some_and(|agent| agent.absence.is_some());
+        let wrap_up_ms = if is_absent && !legacy::counts_only_absences(common) { 0 } else { wrap_up_ms };
         self.emit_queue_event(step, call, queued, QueueEventKind::Served { by, answered, wrap_up_ms });
     }
 
@@ -461,7 +472,7 @@ impl Queues {
     }
 
     /// The callers without an offer, in queue order. With a position, only those ahead of it.
-    fn callers_of(
+    pub(super) fn callers_of(
         &self,
         tenant: TenantId,
         queue: &str,
@@ -469,23 +480,6 @@ impl Queues {
     ) -> impl Iterator<Item = &CallId> {
         let end = (tenant, queue.to_owned(), position.unwrap_or(u64::MAX));
         self.waiting.range((tenant, queue.to_owned(), 0)..end).map(|(_, call)| call)
-    }
-
-    /// Selects the idle agents to ring, by tier and then by the queue's strategy.
-    fn select_agents(&self, tenant: TenantId, queue: &Queue, idle: Vec<&QueueAgent>) -> Vec<String> {
-        let tier = idle.iter().map(|agent| agent.tier).min();
-        let idle = idle.into_iter().filter(|agent| Some(agent.tier) == tier).map(|agent| &agent.extension);
-        let known = |number: &String| self.agents.get(&(tenant, number.clone()));
-        let one = match queue.strategy {
-            QueueStrategy::RingAll => return idle.cloned().collect(),
-            QueueStrategy::LongestIdle => {
-                idle.min_by_key(|number| known(number).map(|agent| agent.last_served))
-            }
-            QueueStrategy::RoundRobin => {
-                idle.min_by_key(|number| known(number).map(|agent| agent.last_offered))
-            }
-        };
-        one.cloned().into_iter().collect()
     }
 
     /// The number of callers waiting ahead of a position. With `None`, all waiting callers.
@@ -554,48 +548,6 @@ fn time_out_callers(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantI
             state.put_call(call);
         }
     }
-}
-
-/// Whether agents still ring, or have yet to confirm, for an offer that a takeover has withdrawn, or the transferor is
-/// an agent who has yet to be hung up. A new offer to all would leave them out.
-fn awaits_withdrawn_offer(state: &State, queue: &Queue, call: &Call) -> bool {
-    if legacy::ignores_withdrawn_offers(state) || queue.strategy != QueueStrategy::RingAll {
-        return false;
-    }
-    let legs = call.legs.iter().filter_map(|leg| state.calls.legs().get(leg));
-    let is_awaited = |leg: &LegRecord| {
-        leg.direction == LegDirection::Out
-            || (!legacy::overlooks_transferors(state) && !call.bridge.is_empty())
-    };
-    // The transferor may be in a call whose link has just been hung up.
-    let is_recent = call.queued.as_ref().is_some_and(|one| state.time.since_ms(one.since) < UNLINKING_MS);
-    let others =
-        state.calls.of_tenant(call.tenant).take_while(|_| is_recent && !legacy::overlooks_transferors(state));
-    let unlinked = others.filter(|other| other.id != call.id && state.calls.has_lost_link(other, call));
-    legs.filter(|leg| is_awaited(leg) && !call.bridge.contains_key(&leg.id))
-        .chain(unlinked.flat_map(|other| other.bridge.keys()).filter_map(|leg| state.calls.legs().get(leg)))
-        .any(|leg| queue.agents.iter().any(|agent| leg.stands_for(&agent.extension)))
-}
-
-/// The next caller, the agents to ring, and the ring time. A caller is passed over while every idle agent lacks the
-/// required skill or blocks the caller.
-fn next_offer(state: &State, tenant: TenantId, name: &str) -> Option<(Call, Vec<String>, u64)> {
-    let queue = state.find::<Queue>(tenant, name)?;
-    let idle: Vec<&QueueAgent> = state.idle_agents(tenant, queue).collect();
-    if idle.is_empty() {
-        return None;
-    }
-    let callers = state.queues.callers_of(tenant, name, None).take(SKILL_SEARCH_MAX);
-    callers.filter_map(|call| state.calls.active().get(call)).find_map(|call| {
-        let step_state = call.queue_step().filter(|_| !awaits_withdrawn_offer(state, queue, call))?;
-        let skilled =
-            idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
-        let willing =
-            skilled.filter(|agent| !is_blocked(&state.common, &state.calls, call, &agent.extension));
-        let willing = willing.filter(|agent| !old_system::would_loop(state, call, &agent.extension));
-        let to = state.queues.select_agents(tenant, queue, willing.collect());
-        (!to.is_empty()).then(|| (call.clone(), to, queue.ring.0))
-    })
 }
 
 #[cfg(test)]

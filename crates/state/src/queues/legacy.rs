@@ -44,4 +44,14 @@ crate::before_version! { 6:
 crate::before_version! { 7:
     /// The calls of `QueueAction::Archive` are not in the hourly statistics.
     pub(super) fn skips_archived_calls;
+    /// An agent's time is available unless the agent has paused or logged out, also during DND or without a phone.
+    pub(super) fn counts_only_absences;
+    /// Agents who have missed a caller are rung again before others are rung once.
+    pub(super) fn rings_absent_agents_first;
+    /// The agent for whom a customer is called back may get a later caller meanwhile.
+    pub(super) fn reserves_no_agent;
+    /// An agent who has only a mobile is offered the call from that mobile.
+    pub(super) fn rings_calling_mobiles;
+    /// A queue's record keeps the caller who has joined, also after an attended transfer.
+    pub(super) fn keeps_first_caller;
 }

@@ -5,8 +5,9 @@
 
 use tandem_encoding::Record;
 
-use super::{Absence, Queued, Queues};
+use super::{Presence, Queued, Queues};
 use crate::apply::{ApplyStep, Publication};
+use crate::calls::{Call, Calls};
 use crate::config::Common;
 use crate::event::{CallInfo, QueueEventKind};
 use crate::ids::{CallId, ClusterTime, InteractionId, TenantId};
@@ -86,6 +87,25 @@ pub struct QueueCall {
     pub score: Option<u8>,
 }
 
+impl QueueCall {
+    /// Passes the stay to the party that an attended transfer has connected to the agent, with the number that this
+    /// party has dialled.
+    pub(super) fn follow_caller(&mut self, calls: &Calls, call: &Call, agent: &str) {
+        let bridged = call.bridge.keys().filter_map(|leg| calls.legs().get(leg));
+        let (own, peers): (Vec<_>, Vec<_>) = bridged.partition(|leg| leg.stands_for(agent));
+        let ([_], [peer]) = (&own[..], &peers[..]) else { return };
+        if !peer.is_transfer_link() {
+            return;
+        }
+        self.caller.clone_from(&peer.party.number);
+        let related = calls.of_tenant(call.tenant).filter(|other| other.interaction == call.interaction);
+        if let Some(first) = related.filter(|other| other.start < call.start).min_by_key(|other| other.start)
+        {
+            self.dialled = first.dialled().to_owned();
+        }
+    }
+}
+
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub enum QueueResult {
     #[default]
@@ -135,10 +155,10 @@ impl Queues {
 
     fn span(&self, tenant: TenantId, number: &str, at: ClusterTime) -> Option<QueueRecord> {
         let agent = self.agents.get(&(tenant, number.to_owned()))?;
-        let pause = match &agent.absence {
-            Some(Absence::LoggedOut) => return None,
-            Some(Absence::Paused(reason)) => Some(reason.clone()),
-            None => None,
+        let pause = match agent.counted_as() {
+            Presence::Away => return None,
+            Presence::Paused(reason) => Some(reason),
+            Presence::Available => None,
         };
         let entry = QueueEntry::Presence { length_ms: at.since_ms(agent.logged_until?), pause };
         Some(QueueRecord { tenant, at, agent: number.to_owned(), entry })

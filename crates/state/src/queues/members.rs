@@ -92,13 +92,37 @@ pub struct Agent {
     /// The extension's `mobile_hours` have begun, as the leader has reported.
     #[n(10, since = 6)]
     pub is_in_mobile_hours: bool,
+    /// The state under which the time since `counted_until` is counted. Without it, `absence` decides.
+    #[n(11, since = 7)]
+    pub presence: Option<Presence>,
 }
 
 impl Agent {
     /// Whether the time since `counted_until` is available time.
     pub(super) fn is_counted_as_available(&self) -> bool {
-        self.absence.is_none() && self.counted_until > ClusterTime(0)
+        self.counted_as() == Presence::Available && self.counted_until > ClusterTime(0)
     }
+
+    pub(super) fn counted_as(&self) -> Presence {
+        self.presence.clone().unwrap_or_else(|| match &self.absence {
+            None => Presence::Available,
+            Some(Absence::Paused(reason)) => Presence::Paused(reason.clone()),
+            Some(Absence::LoggedOut) => Presence::Away,
+        })
+    }
+}
+
+/// An [`AgentState`] as the reports count its time.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub enum Presence {
+    /// Idle, or at work with a call.
+    #[n(1)]
+    Available,
+    /// Paused, with a reason.
+    #[n(2)]
+    Paused(#[n(1)] String),
+    #[n(3)]
+    Away,
 }
 
 /// Why an agent gets no queue calls.

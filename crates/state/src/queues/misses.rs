@@ -15,7 +15,7 @@ const MISSED_MS_MAX: u64 = 320_000;
 /// The most consecutive misses that are counted.
 pub(super) const MISSES_MAX: u32 = 10;
 /// The reason of a pause after `pause_after_misses`.
-const AUTOMATIC_PAUSE: &str = "missed calls";
+pub(super) const AUTOMATIC_PAUSE: &str = "missed calls";
 /// How far the clock of a call's owner may lag behind the leader's. The backoff keeps earlier offers further away.
 const CLOCK_LAG_MS: u64 = 1_000;
 
@@ -48,7 +48,15 @@ impl Queues {
         absence: &Option<Absence>,
     ) {
         self.count_available_time(common, tenant, number);
-        if self.agents.get(&(tenant, number.to_owned())).is_some_and(|agent| agent.absence != *absence) {
+        let agent = self.agents.entry((tenant, number.to_owned())).or_default();
+        if !legacy::counts_only_absences(common) {
+            // The reports follow the agent's state, which a call in progress keeps.
+            agent.presence = Some(agent.counted_as());
+            // An agent who is back gets calls at once.
+            if agent.missed > 0 {
+                agent.wrap_up_until = agent.wrap_up_until.min(step.now);
+            }
+        } else if agent.absence != *absence {
             self.end_span(tenant, number, step.now);
         }
         let agent = self.agents.entry((tenant, number.to_owned())).or_default();

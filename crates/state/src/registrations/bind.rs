@@ -50,6 +50,9 @@ impl State {
         self.registrations.forget_lost_pbx(row.0, &row.1);
         self.registrations.put_binding(row, binding.clone());
         self.distribute_calls(step, requested.tenant);
+        if former.is_none() {
+            crate::queues::presence::follow(self, requested.tenant, [requested.number.as_str()]);
+        }
         match former {
             None => step.event(Some(requested.tenant), EventKind::RegistrationAdded(Box::new(binding))),
             Some(former) if is_moved(&former.spec, &binding.spec) => {
