@@ -216,6 +216,18 @@ impl Srtp {
         Srtp { keys, ours, theirs, sent, received, rtcp_sent: 0, rtcp_received }
     }
 
+    /// Changes the keys. Each direction whose key stays keeps its rollover counter and replay list (RFC 3711 section
+    /// 3.3.1): its peer would otherwise fail to decrypt, and a keystream would repeat.
+    pub fn rekey(&mut self, keys: Keys) {
+        let former = std::mem::replace(self, Srtp::new(keys));
+        if (former.keys.ours, former.keys.suite) == (keys.ours, keys.suite) {
+            (self.sent, self.rtcp_sent) = (former.sent, former.rtcp_sent);
+        }
+        if (former.keys.theirs, former.keys.suite) == (keys.theirs, keys.suite) {
+            (self.received, self.rtcp_received) = (former.received, former.rtcp_received);
+        }
+    }
+
     /// Whether this context uses these keys.
     pub fn has_keys(&self, keys: Keys) -> bool {
         self.keys == keys

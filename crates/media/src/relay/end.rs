@@ -174,10 +174,10 @@ impl End {
         }
         (self.rtcp_mux, self.dtmf_payload_type) = (plan.rtcp_mux, plan.dtmf_payload_type);
         self.reports.set_sdp_address(now_us, plan.remote_rtcp, self.outgoing.ssrc());
-        match plan.srtp {
-            // Unchanged keys keep their rollover counters and replay lists.
-            Some(keys) if self.srtp.as_ref().is_some_and(|srtp| srtp.has_keys(keys)) => {}
-            keys => self.srtp = keys.map(|keys| Box::new(Srtp::new(keys))),
+        match (&mut self.srtp, plan.srtp) {
+            (Some(srtp), Some(keys)) if srtp.has_keys(keys) => {}
+            (Some(srtp), Some(keys)) => srtp.rekey(keys),
+            (srtp, keys) => *srtp = keys.map(|keys| Box::new(Srtp::new(keys))),
         }
     }
 

@@ -72,6 +72,18 @@ fn the_rollover_counter_survives_a_wrap_and_is_recovered_after_a_takeover() {
 }
 
 #[test]
+fn a_new_key_of_the_peer_leaves_our_rollover_counter() {
+    let ((mut one, mut other), mut out) = (ends(Suite::AesCm80), [0; 400]);
+    for sequence in [65_535, 0, 1] {
+        if sequence == 1 {
+            one.rekey(Keys { theirs: MasterKey([9; MASTER_LEN]), ..one.keys });
+        }
+        let len = one.protect(&rtp(sequence), &mut out).unwrap();
+        assert!(other.unprotect(&mut out[..len]).is_some(), "{sequence}");
+    }
+}
+
+#[test]
 fn aes_gcm_matches_the_rfc_7714_test_vector() {
     // RFC 7714 section 16.1.1.
     let key: [u8; 16] = std::array::from_fn(|at| u8::try_from(at).unwrap());
