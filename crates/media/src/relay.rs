@@ -261,7 +261,10 @@ impl Relay {
             end.codes.begin_event(now_us, header, digit, is_queued);
         }
         let verdict = end.codes.push(header);
-        if digit.is_some() && end.sinks.is_empty() {
+        // A processor may be the only one to detect the key.
+        let is_event = digit.is_some()
+            || end.payloads.kind(header.payload_type) == processor::PayloadKind::TelephoneEvent;
+        if is_event && end.sinks.is_empty() {
             end.codes.withhold_rest(header);
         }
         Some(verdict)
