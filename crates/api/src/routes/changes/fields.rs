@@ -12,7 +12,15 @@ use crate::views::trash::kind_name;
 
 /// The resource before and after the change. A version that does not exist is null.
 pub(super) fn versions(change: &RecordedChange) -> [Value; 2] {
-    let shown = |one: &AnyResource| Value::Object(public_fields(one.erased()));
+    let shown = |one: &AnyResource| {
+        let mut fields = public_fields(one.erased());
+        // The history does not keep a calendar's link. Without a mark in its place, a new calendar would be no change.
+        let calendar = fields.get_mut("calendar").and_then(Value::as_object_mut);
+        if let Some(calendar) = calendar.filter(|own| !own.contains_key("mailbox")) {
+            calendar.insert("url".to_owned(), "(secret)".into());
+        }
+        Value::Object(fields)
+    };
     [&change.before, &change.after].map(|one| one.as_deref().map(shown).unwrap_or_default())
 }
 
