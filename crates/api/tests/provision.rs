@@ -149,6 +149,12 @@ const PARSE_XML: &str = r#"
 import json, sys, xml.etree.ElementTree as tree
 pairs = []
 for element in tree.parse(sys.stdin.buffer).iter():
+    # Gigaset names each setting and operation in an attribute.
+    if element.tag in ("param", "oper"):
+        name = element.get("name")
+        is_repeated = name in ("add_hs", "hs.RegStatus")
+        pairs += [] if is_repeated else [(name, element.get("value", ""))]
+        continue
     idx = element.get("idx")
     name = element.tag if idx is None else f"{element.tag}[{idx}]"
     pairs.append((name, element.text or ""))

@@ -55,6 +55,19 @@ impl Resource for Firmware {
         if self.url.is_empty() {
             return Err(ValidationError::new("url", reason!(Required, "is missing")));
         }
+        if self.vendor == "acrobits" {
+            return Err(ValidationError::new(
+                "vendor",
+                reason!(NotApplicable, "is an app, which its store updates"),
+            ));
+        }
+        if self.vendor == "gigaset" && !self.url.contains("-V") {
+            let why = reason!(
+                BadUrl,
+                "must keep Gigaset's file name, from whose `-V` on the base reads the version"
+            );
+            return Err(ValidationError::new("url", why));
+        }
         crate::config::credentials::check_url("url", &self.url)
     }
 
