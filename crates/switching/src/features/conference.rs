@@ -34,8 +34,11 @@ pub(crate) fn admission(
         records_name: conference.names && !conference.pages,
     };
     let is_called = was_dialled_out(state, (tenant, call), conference);
+    // Two paged phones that have missed the end, as in a move to another node, must not keep each other.
+    let mut speakers =
+        state.conferences.participants_of(&state.calls, tenant, name).filter(|(_, one)| !one.muted);
     if conference.pages
-        && others == 0
+        && speakers.all(|(other, _)| other.id == call)
         && (is_called || participant.is_some_and(|participant| participant.muted))
     {
         return AdmissionResult::PageEnded;
