@@ -65,7 +65,7 @@ pub(crate) fn send(client: &Client, flow: &Flow, bytes: Bytes) -> Result<(), Sen
 /// Sends a request whose connection has closed over another one. A BYE also waits for its phone's next registration.
 pub(crate) fn resend(client: &Client, closed: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
     let request =
-        Some(bytes.clone()).filter(|_| is_stream(closed)).and_then(|bytes| Message::parse(bytes).ok());
+        Some(bytes.clone()).filter(|_| closed.is_connection()).and_then(|bytes| Message::parse(bytes).ok());
     let request = request.ok_or(SendFailed)?;
     // The view is read under the lock, so that no registration falls between the lookup and the wait.
     let mut byes = missed_byes(client);
