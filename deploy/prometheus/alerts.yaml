@@ -244,6 +244,13 @@ groups:
         annotations:
           summary: "An extension is blocked for suspected toll fraud"
           runbook: deploy/runbooks/account-blocked.md
+      - alert: TandemPasswordMisused
+        expr: max(tandem_alerts{job="tandem", kind="password_misused"}) > 0
+        for: 0s
+        labels: {severity: ticket, kind: password_misused}
+        annotations:
+          summary: "A right SIP password has come from outside the allowed networks, so it is probably stolen"
+          runbook: deploy/runbooks/account-blocked.md
       - alert: TandemSpendLimit
         expr: max(tandem_alerts{job="tandem", kind="spend_limit"}) > 0
         for: 0s

@@ -1,4 +1,4 @@
-// What a reverse proxy answers while the node behind it is down.
+// A reverse proxy's responses while the node behind it is down.
 
 /** How long requests are repeated at a proxy, which needs some time to choose another node. */
 export const PROXY_PATIENCE_MS = 8_000;

@@ -99,7 +99,7 @@ kinds! {
     FraudBlock "fraud_block" "TandemFraudBlock" Page 0 "account-blocked"
         "An extension is blocked for suspected toll fraud",
     PasswordMisused "password_misused" "TandemPasswordMisused" Ticket 60 "account-blocked"
-        "A right SIP password has come from outside the allowed networks, so it is probably stolen",
+        "A right SIP password has come from a network that is not allowed, so it is probably stolen",
     SpendLimit "spend_limit" "TandemSpendLimit" Customer 15 "account-blocked"
         "A tenant's spend limit is reached, or has refused a call",
     LowBalance "low_balance" "TandemLowBalance" Customer 0 "account-blocked"

@@ -82,7 +82,7 @@ impl Trunks {
             408 => "The carrier does not respond.".to_owned(),
             UNSUPPORTED_CHALLENGE => {
                 "The carrier's challenge asks for a kind of digest that Tandem lacks, such as \
-                qop=auth-int. No password was sent."
+                qop=auth-int. No credentials were sent."
                     .to_owned()
             }
             status @ (401 | 403 | 407) => {
