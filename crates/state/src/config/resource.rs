@@ -80,7 +80,7 @@ pub use crate::speech::{SpeechService, SpeechSettings, SystemPrompt};
 pub use crate::stir::StirShaken;
 pub use crate::streams::token::StreamToken;
 pub use crate::tenants::account_codes::AccountCodes;
-pub use crate::tenants::blocklist::{blocking_entry, caller_matches};
+pub use crate::tenants::blocklist::{blocking_entry, caller_matches, is_placeholder};
 pub use crate::tenants::brand::Brand;
 pub use crate::tenants::calendar::Calendar;
 pub use crate::tenants::device::{Device, Secret};

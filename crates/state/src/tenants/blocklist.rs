@@ -20,13 +20,27 @@ pub fn caller_matches(pattern: &str, number: &str) -> bool {
     }
 }
 
+/// Whether a caller ID has only zeros, which some networks send in place of none.
+pub fn is_placeholder(caller: &str) -> bool {
+    caller.bytes().all(|b| matches!(b, b'0' | b'+')) && caller.len() > 2
+}
+
 /// The entry that rejects this caller at present. The emergency service can call back from any number and to any DID,
 /// so nobody is blocked while the tenant has a recent emergency call.
 pub fn blocking_entry<'a>(state: &'a State, tenant: TenantId, caller: &str) -> Option<&'a str> {
     let config = state.tenant(tenant)?;
     let entries = config.blocklist.as_ref()?;
     let public = e164(config.dial_rules.as_ref(), caller);
-    let entry = entries.iter().find(|entry| caller_matches(entry, public.as_deref().unwrap_or(caller)))?;
+    // An entry that is no valid number is stored as it was written.
+    let forms = [
+        public.as_deref().unwrap_or(caller),
+        caller,
+        if is_placeholder(caller) { ANONYMOUS } else { caller },
+    ];
+    // Earlier releases have shown such a caller with a plus sign in place of the international prefix.
+    let former = caller.strip_prefix("00").map(|rest| format!("+{rest}"));
+    let forms = Vec::from_iter(forms.into_iter().chain(former.as_deref()));
+    let entry = entries.iter().find(|entry| forms.iter().any(|form| caller_matches(entry, form)))?;
     state.emergency.calls().of_tenant(tenant).next().is_none().then_some(entry.as_str())
 }
 

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 
 use tandem_callflow::{Forwarding, Span};
 use tandem_state::calls::{Diversion, DiversionReason};
-use tandem_state::config::Extension;
+use tandem_state::config::{Extension, is_placeholder};
 use tandem_state::{CallId, Cause, State, TenantId};
 
 use super::fallback::Fallback;
@@ -110,7 +110,7 @@ impl<'a> Approach<'a> {
         }
         // Users enter blocked numbers as they would dial them.
         let is_written = |blocked: &String| is_spelling(state, tenant, blocked, self.caller);
-        let is_anonymous = self.is_private && extension.refuses("");
+        let is_anonymous = (self.is_private || is_placeholder(self.caller)) && extension.refuses("");
         if is_anonymous || extension.refuses(self.caller) || extension.refuses.iter().any(is_written) {
             return Some(Cause::Declined);
         }

@@ -197,6 +197,8 @@ pub(crate) fn caller_of(trunk: &Trunk, invite: &Message) -> Party {
     let number = number.filter(|number| !number.is_empty() && number.bytes().all(is_valid_user_byte));
     let number = number.unwrap_or_else(|| "anonymous".to_owned());
     let normalised = NumberingPlan::of(&trunk.country).read(&number, trunk.dialect().inbound);
+    // No E.164 number begins with 0.
+    let normalised = normalised.filter(|number| !number.starts_with("+0"));
     Party { number: normalised.unwrap_or(number), name: from.display_text().chars().take(NAME_MAX).collect() }
 }
 
