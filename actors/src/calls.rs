@@ -107,7 +107,7 @@ pub(crate) struct Calls {
 impl Calls {
     /// Registers a new call and starts its actor.
     pub(crate) fn start_call(&self, mut call: Call, ports: CallPorts) {
-        call.set_language(self.node.cluster.view().language_of(call.tenant()));
+        call.follow_tenant(&self.node.cluster.view());
         let (id, dialogs) = (call.id(), call.dialogs().collect::<Vec<_>>());
         self.sockets.trace.link_legs(id, call.dialogs().collect());
         let member = Member::new(call, ports);

@@ -437,7 +437,8 @@ impl Node {
         let (key, is_received) = (new.request.key.clone(), new.originate.is_none());
         let media = self.open_session(new.ends());
         let begun = self.decide(at, |deciders, ctx| deciders.handler.begin(ctx, new, &media.addresses()));
-        let Some(machine) = begun else { return };
+        let Some(mut machine) = begun else { return };
+        machine.follow_tenant(at.view);
         if let Some(dialog) = machine.dialogs().next().filter(|_| is_received) {
             self.deciders.get_mut().endpoint.link_invite(key, dialog);
         }

@@ -249,7 +249,7 @@ groups:
         for: 0s
         labels: {severity: ticket, kind: password_misused}
         annotations:
-          summary: "A right SIP password has come from outside the allowed networks, so it is probably stolen"
+          summary: "A right SIP password has come from a network that is not allowed, so it is probably stolen"
           runbook: deploy/runbooks/account-blocked.md
       - alert: TandemSpendLimit
         expr: max(tandem_alerts{job="tandem", kind="spend_limit"}) > 0

@@ -56,7 +56,10 @@ const TIMES: [(&str, &[&str]); 2] = [
         "`Subject::shift_times` or `config/shift.rs` moves it",
         &["Suspicion.witnessed", "TestRun.started", "TestRun.reported", "LadderMessage.at"],
     ),
-    ("it stays, as a record of the past or a date of the calendar", &["Erasure.imported_until"]),
+    (
+        "it stays, as a record of the past or a date of the calendar",
+        &["Erasure.imported_until", "PhoneVerdict.at"],
+    ),
 ];
 
 /// Each field of the open version whose example is a phone number, by what happens if that number does not exist.

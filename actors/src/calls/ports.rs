@@ -178,6 +178,12 @@ impl CallPorts {
                 let supervisor = self.calls.call(by).into_iter();
                 supervisor.for_each(|slot| slot.answer(call::Input::FlowEvent(Event::MonitoredCallEnded)));
             }
+            Effect::MoveElsewhere => {
+                let view = self.calls.node.cluster.view();
+                let to =
+                    view.calls.successor_for(&view.conferences, &view.nodes, self.call, self.calls.node.id);
+                to.into_iter().for_each(|to| slot.answer(call::Input::Move { to }));
+            }
             Effect::AvoidAddress(address) => self.calls.env.hops.avoid(address),
             Effect::TakeoverRefused(trunk) => {
                 tracing::warn!(call = %self.call, trunk, "the carrier refuses the takeover; run `tandem trunks test`");

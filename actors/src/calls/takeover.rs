@@ -100,8 +100,17 @@ pub(crate) fn on_flow_node_back(calls: &Calls, node: NodeId) {
     send_to_unnotified(calls, |ctx, call| takeover::on_flow_node_back(ctx, call, node));
 }
 
-/// A phone has registered: if it is in a call whose new owner it does not know, notifies it over the new flow.
+/// A phone has registered: its calls continue over the new flow. If it does not know a call's new owner, it is notified.
 pub(crate) fn on_phone_registered(calls: &Calls, binding: &Binding) {
+    let (own, unnotified) =
+        (takeover::calls_of_phone(&calls.node.cluster.view(), binding), calls.unnotified.all());
+    for slot in own.into_iter().filter(|id| !unnotified.contains(id)).filter_map(|id| calls.call(id)) {
+        let inputs =
+            calls.env.decide(|ctx| slot.with(|call| takeover::on_phone_registered(ctx, call, binding)));
+        for input in inputs {
+            let _ = slot.send(input);
+        }
+    }
     send_to_unnotified(calls, |ctx, call| takeover::on_phone_registered(ctx, call, binding));
 }
 

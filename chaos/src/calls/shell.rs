@@ -71,6 +71,7 @@ pub struct Simulation {
     mutant: Mutant,
     scheduler: Scheduler<Event>,
     next_tick_ms: u64,
+    presence_checked_ms: u64,
     /// When the last prompt that has begun is over.
     prompts_end_ms: u64,
     devices: Devices,
@@ -108,6 +109,7 @@ impl Simulation {
             mutant,
             scheduler: Scheduler::new(),
             next_tick_ms: TICK_MS,
+            presence_checked_ms: 0,
             prompts_end_ms: 0,
             devices: Devices::new(setup, &network),
             state: Arc::default(),
@@ -142,6 +144,12 @@ impl Simulation {
     /// Keeps a trace from here on.
     pub fn with_trace(self) -> Simulation {
         Simulation { trace: Some(Vec::new()), ..self }
+    }
+
+    /// Leaves out the leader's periodic job, whose cost is no call's.
+    #[cfg(test)]
+    pub(super) fn without_jobs(self) -> Simulation {
+        Simulation { presence_checked_ms: u64::MAX - TICK_MS, ..self }
     }
 
     /// From here on, a node's uncommitted proposals die with it, as those of a leader do.
@@ -236,6 +244,13 @@ impl Simulation {
         if self.next_tick_ms <= now_ms {
             self.next_tick_ms = now_ms + TICK_MS;
             self.commit_now(Command::Tick);
+        }
+        // The leader's job. An observation adds ticks, but does not hasten it.
+        if self.presence_checked_ms + TICK_MS <= now_ms {
+            self.presence_checked_ms = now_ms;
+            for tenant in tandem_state::queues::presence::outdated_tenants(&self.state) {
+                self.commit_now(Command::OfferCalls { tenant });
+            }
         }
         self.devices.handle_timeout(now_ms);
         self.flush_devices();

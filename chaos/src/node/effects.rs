@@ -136,6 +136,7 @@ impl Node {
             }
             Effect::CloseMediaAfterHandover
             | Effect::AvoidAddress(_)
+            | Effect::MoveElsewhere
             | Effect::TakeoverRefused(_)
             | Effect::TestDigit(_)
             | Effect::RecordName => return,

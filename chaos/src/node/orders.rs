@@ -108,7 +108,8 @@ impl Node {
         let resumed = TakeoverPlan::new(&self.context(at), record, exit_confirmed).and_then(|mut plan| {
             plan.record.epoch = self.plant.told_epoch(record.epoch);
             let media = self.open_session(plan.ends());
-            let machine = plan.begin(&self.context(at), &media.addresses(), &self.settings)?;
+            let mut machine = plan.begin(&self.context(at), &media.addresses(), &self.settings)?;
+            machine.follow_tenant(at.view);
             Some(OwnedCall { machine, media, epoch: record.epoch })
         });
         match resumed {

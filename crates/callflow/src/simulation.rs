@@ -238,6 +238,7 @@ fn simulate_action(
         Action::End(outcome) => (Some(format!("ends with {outcome}, and the call ends")), Some(Next::End)),
         Action::StopPlayback
         | Action::StopRinging
+        | Action::CancelDial
         | Action::StopRecording
         | Action::Mailbox(_)
         | Action::Checkpoint

@@ -209,6 +209,8 @@ pub enum Action {
     FindExtension(ExtensionSearch),
     /// Ends the ring time of the current [`Action::Dial`] now.
     StopRinging,
+    /// Like [`Action::StopRinging`], because the caller has chosen something else. No target has missed the call.
+    CancelDial,
     /// Requests [`Event::RingTurn`]. Must be the last action in the list.
     RequestTurn(TurnRequest),
     /// Names the members of a ring group who must press 1 to accept the call, and those who are not rung.

@@ -231,7 +231,8 @@ impl Relay {
         end_state.watch.note_packet(now_us, header, clock_rate, packet);
         (end_state.last_received_us, end_state.last_rtp_us) = (Some(now_us), Some(now_us));
         let tones = end_state.filter_tones(header, packet);
-        let digit = end_state.new_dtmf_digit(header, packet);
+        // A processor has reported a key whose rest is withheld.
+        let digit = end_state.new_dtmf_digit(header, packet).filter(|_| !end_state.codes.is_withheld(header));
         let (is_withheld, follows_withheld) = self.filter_codes(now_us, end, header, digit)?;
         self.last_received_us = Some(now_us);
         let event = if is_withheld { processor::Event::WithheldDigit } else { processor::Event::Digit };

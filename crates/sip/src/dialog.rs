@@ -136,18 +136,7 @@ impl Dialog {
     /// The Request-URI, Route values and next hop for the next request (section 12.2.1.1). If the first route is a
     /// strict router, it becomes the Request-URI and the remote target becomes the last route.
     pub fn target(&self) -> Target {
-        let remote = self.remote_target.clone();
-        let Some(first) = self.route_set.first().map(|route| route_uri(route)) else {
-            return Target { next_hop: remote.clone(), request_uri: remote, routes: Vec::new() };
-        };
-        let loose = Uri::parse(first).is_ok_and(|uri| uri.is_loose_router());
-        let next_hop = first.to_owned();
-        if loose {
-            return Target { request_uri: remote, routes: self.route_set.clone(), next_hop };
-        }
-        let mut routes: Vec<String> = self.route_set.iter().skip(1).cloned().collect();
-        routes.push(format!("<{remote}>"));
-        Target { request_uri: first.split('?').next().unwrap_or(first).to_owned(), routes, next_hop }
+        Target::of(&self.remote_target, &self.route_set)
     }
 
     /// Starts the dialog's next request with Request-URI, Route, From, To, Call-ID and the next CSeq. The caller adds
@@ -167,6 +156,24 @@ impl Dialog {
         let request = RequestBuilder::new(method, &target.request_uri);
         let request = request.dialog_headers(&self.local, &self.remote, &self.call_id, cseq);
         target.routes.iter().fold(request, |request, route| request.header(Header::Route, route))
+    }
+}
+
+impl Target {
+    /// The target of a request in a dialog with this remote target and route set.
+    pub fn of(remote_target: &str, route_set: &[String]) -> Target {
+        let remote = remote_target.to_owned();
+        let Some(first) = route_set.first().map(|route| route_uri(route)) else {
+            return Target { next_hop: remote.clone(), request_uri: remote, routes: Vec::new() };
+        };
+        let loose = Uri::parse(first).is_ok_and(|uri| uri.is_loose_router());
+        let next_hop = first.to_owned();
+        if loose {
+            return Target { request_uri: remote, routes: route_set.to_vec(), next_hop };
+        }
+        let mut routes: Vec<String> = route_set.iter().skip(1).cloned().collect();
+        routes.push(format!("<{remote}>"));
+        Target { request_uri: first.split('?').next().unwrap_or(first).to_owned(), routes, next_hop }
     }
 }
 

@@ -122,6 +122,11 @@ impl Sdp {
         lines().find(|line| relay::is_relayable(line)).or_else(|| lines().next())
     }
 
+    /// Whether no stream is in use.
+    pub fn rejects_all(&self) -> bool {
+        self.media.iter().all(|line| line.port == 0)
+    }
+
     /// Of several audio lines, the one at the position that the other side's SDP uses. Otherwise as [`Sdp::audio`].
     pub fn audio_agreed_with(&self, other: Option<&Sdp>) -> Option<&Media> {
         let line = other.and_then(relay::main_line).and_then(|at| self.media.get(at));

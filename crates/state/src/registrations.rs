@@ -6,12 +6,13 @@ mod binding;
 mod failure;
 pub mod legacy;
 mod lost_connections;
-pub(crate) mod networks;
+pub mod networks;
 mod orphans;
 mod phones;
 mod proxy;
 pub(crate) mod revocation;
 pub(crate) mod subscription;
+pub mod verdicts;
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -43,6 +44,9 @@ subject_tables! {
             77 unshortened: OrdMap<NodeId, (TenantId, String)> => Owner::Provider,
             /// The binding that a PBX has lost with a node, until the PBX registers again.
             94 lost_pbxs: OrdMap<(TenantId, String), NewBinding> => Owner::Key(|tenant| (tenant, String::new())),
+            /// The results of phone tests, by tenant, model and firmware.
+            52 verdicts: OrdMap<verdicts::VerdictKey, verdicts::PhoneVerdict>
+                => Owner::Key(|tenant| (tenant, String::new(), String::new())),
         }
         derived {
             /// Bindings by coarse expiry, for `Tick`.

@@ -265,7 +265,7 @@ impl Call {
 
     /// The last part of each input and timeout.
     fn conclude(&mut self, now: Now) {
-        self.recorder.update(&mut self.legs, &self.flow, now);
+        self.recorder.update(&mut self.legs, &self.flow, &self.transfers, now);
         self.follow_up(now);
         self.legs.propose_invites();
         self.follow_up(now);

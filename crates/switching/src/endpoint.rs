@@ -7,6 +7,7 @@
 //!
 //! The endpoint knows calls only from the replicated state. A call leg is a dialog like any other.
 
+pub(crate) mod contact;
 pub mod dialog;
 mod malformed;
 mod merged;

@@ -259,8 +259,13 @@ fn changes(
             seen.push(key.clone());
         }
         let (call_id, is_removal) = (request.call_id(), requested_s == 0);
-        let sender =
-            Sender { contact: contact.uri, call_id, source: source.flow.remote.ip(), device: login.device };
+        let sender = Sender {
+            contact: contact.uri,
+            call_id,
+            source: source.flow.remote.ip(),
+            device: login.device,
+            behind,
+        };
         let key = sender.key(key, bound);
         let key = Registration { key, call_id, flow: source.flow, is_removal }.resolve(state, bound);
         let existing = bound.iter().find(|binding| binding.spec.key == key).copied();
@@ -296,7 +301,8 @@ fn changes(
 }
 
 /// If the changes would exceed the contact limit: the bindings that may be evicted, and how many must go. A phone that
-/// registers a new contact after a reboot must not be locked out by its stale bindings.
+/// registers a new contact after a reboot must not be locked out by its stale bindings, and one that
+/// registers from ever new ports must evict its own contacts, and not another phone.
 pub(crate) fn eviction_candidates(
     state: &State,
     limits: &RegistrarLimits,
@@ -307,8 +313,12 @@ pub(crate) fn eviction_candidates(
     let added: isize = changes.iter().map(Change::adds).sum();
     let surplus = bound.len().saturating_add_signed(added).checked_sub(limits.contacts_max)?;
     let is_touched = |binding: &Binding| changes.iter().any(|change| change.id().key == binding.spec.key);
-    let others = bound.into_iter().filter(|binding| !is_touched(binding)).cloned().collect();
-    (added > 0 && surplus > 0).then_some((others, surplus))
+    let others = Vec::from_iter(bound.into_iter().filter(|binding| !is_touched(binding)).cloned());
+    let own =
+        Vec::from_iter(others.iter().filter(|old| changes.iter().any(|new| new.supersedes(old))).cloned());
+    // One former contact proves no habit: it may be a second phone of the same model.
+    let candidates = if own.len() > surplus { own } else { others };
+    (added > 0 && surplus > 0).then_some((candidates, surplus))
 }
 
 /// Whether the state will refuse these changes because of the tenant's `limits.registrations`.
@@ -348,6 +358,14 @@ impl Change {
             | Change::Unbind { id, .. }
             | Change::Push { id, .. } => id,
         }
+    }
+
+    /// Whether this may be a new contact of the binding's phone.
+    fn supersedes(&self, Binding { spec: old, .. }: &Binding) -> bool {
+        let Change::Bind { command, .. } = self else { return false };
+        let Command::Bind { binding: new, .. } = &**command else { return false };
+        let host = |spec: &NewBinding| spec.phone_address().map(|address| address.ip());
+        old.call_id == new.call_id || (host(old) == host(new) && old.user_agent == new.user_agent)
     }
 
     /// The change in the number of bindings.

@@ -72,6 +72,8 @@ pub struct Target {
     /// The `Path` of the registration, which becomes the INVITE's `Route` headers.
     pub path: Vec<String>,
     pub flow: Flow,
+    /// The phone's own host, if `flow` leads to a proxy.
+    pub rtp_host: Option<std::net::IpAddr>,
     /// The `host:port` by which the target knows the flow's node, for Via and Contact.
     pub sent_by: String,
     /// Fallbacks, tried in sequence if this target fails: other flows of the same phone (RFC 5626 section 5.3), or
@@ -110,6 +112,7 @@ impl Target {
             contact,
             path: Vec::new(),
             flow,
+            rtp_host: None,
             sent_by,
             fallbacks: Vec::new(),
             trunk_line: None,
@@ -257,6 +260,7 @@ fn find_route(
         Some(FeatureCode::Voicemail) => Some(("Voicemail", FlowPosition::mailbox())),
         Some(FeatureCode::Set(setting)) => Some(("Settings", FlowPosition::change_setting(setting))),
         Some(FeatureCode::Switch(switch, on)) => Some(("Settings", switch.flow(state, tenant, from, on))),
+        Some(FeatureCode::PhoneTest) => Some(("Phone test", FlowPosition::phone_test())),
         Some(FeatureCode::CallReturn) => Some(("Call return", FlowPosition::announcement("no-call"))),
         Some(FeatureCode::HotDesk(hot_desk_user)) => {
             Some(("Hot desk", FlowPosition::hot_desk(state, tenant, hot_desk_user)))

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tandem_reports::history::{History, Interaction};
 use tandem_reports::queues::{QueueQuery, QueueReport, QueueReportRow, QueuesBy};
 use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal};
-use tandem_state::config::{ConfigChange, ScheduledCall, ScheduledTarget};
+use tandem_state::config::{ConfigChange, ScheduledCall, ScheduledTarget, VoicemailMessage};
 use tandem_state::{Cause, Command, QueueStats, TenantId};
 use tandem_switching::call::Input;
 
@@ -151,6 +151,18 @@ impl Simulation {
         archived.chain(queues.open_records(tenant).map(|(_, one)| one)).for_each(|one| report.add(one));
         queues.open_spans(tenant, now).for_each(|one| report.add(&one));
         report.rows(&self.state).into_iter().find(|row| row.key == key).unwrap_or_default()
+    }
+
+    /// The caller and the dialled number of each answered call in a queue's log.
+    pub fn served_callers(&self, queue: Number) -> Vec<(String, String)> {
+        let records = self.state.queues.open_records(self.tenant_id(tenant_of(queue)));
+        let calls = records.filter_map(|(_, record)| record.call());
+        let own = calls.filter(|call| call.queue == format!("n{queue}") && call.result.is_answered());
+        own.map(|call| (call.caller.clone(), call.dialled.clone())).collect()
+    }
+
+    pub fn stored_messages(&self, tenant: Tenant) -> usize {
+        self.state.all_of::<VoicemailMessage>(self.tenant_id(tenant)).count()
     }
 
     /// The caller whom the extension's code would put on the blocklist.

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 
 use tandem_sip::message::Message;
 use tandem_state::config::StoredAudio;
+use tandem_state::shares::has_mailbox_room;
 use tandem_state::{CallEpoch, CallId, Flow, NodeEpoch, NodeId, State, Transport};
 use tandem_switching::Now;
 use tandem_switching::call::{Effect, Input};
@@ -90,6 +91,11 @@ impl Simulation {
 
     fn run_effect(&mut self, node: NodeId, call: CallId, effect: Effect) {
         let tenant = self.call(node, call).map(|owned| owned.machine.tenant());
+        let is_message = matches!(&effect, Effect::Record { metadata, .. } if matches!(**metadata, StoredAudio::Message(_)));
+        if is_message && tenant.is_some_and(|tenant| !has_mailbox_room(&self.state, tenant)) {
+            let full = Input::FlowEvent(tandem_callflow::Event::MailboxFull);
+            return self.later(0, node, Event::Input(call, None, Box::new(full)));
+        }
         let Some((media, tenant)) = self.process(node).node.media_mut(call).zip(tenant) else { return };
         match effect {
             Effect::Record { recording, metadata, .. } => {

@@ -5,6 +5,7 @@ pub(crate) mod devices;
 pub(crate) mod line_tests;
 pub(crate) mod phone_failover;
 pub(crate) mod phone_models;
+mod phone_tests;
 pub(crate) mod provision;
 pub(crate) mod registered_phones;
 pub(crate) mod registrations;
@@ -18,6 +19,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     line_tests::add_to(table);
     phone_failover::add_to(table);
     phone_models::add_to(table);
+    phone_tests::add_to(table);
     provision::add_to(table);
     registered_phones::add_to(table);
     registrations::add_to(table);

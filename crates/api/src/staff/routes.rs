@@ -12,7 +12,7 @@ const READ_BY_ALL: &str = "accounts alerts blocks cdrs offers orders plans port-
     T/reports/outcomes T/reports/traffic T/shares T/standing T/subscriptions T/port-orders";
 
 const READ_BY_SUPPORT: &str = "alerts/history bans calls changes cluster denied-phones events firmware inventory \
-    sip-proxies line-tests phone-models public-holidays registered-phones registrations registrations/refused \
+    sip-proxies line-tests phone-models phone-tests T/phone-tests public-holidays registered-phones registrations registrations/refused \
     reports/quality shipments trunks T/agents T/agents/figures T/appointments T/blocklist T/busy T/calls \
     T/calls/*/quality-reports T/changes T/contacts T/devices T/emergency T/events T/explain T/feature-codes \
     T/flows T/greetings/* T/holiday-lists T/key-profiles T/locations T/mailboxes T/night-modes T/parking \

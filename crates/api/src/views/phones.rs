@@ -4,4 +4,5 @@ pub(super) mod ban;
 pub mod ice_server;
 pub mod line_test;
 pub(super) mod phone_model;
+pub(crate) mod phone_test;
 pub(super) mod registration;

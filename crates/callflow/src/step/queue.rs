@@ -42,7 +42,7 @@ pub struct QueueStep {
 /// - `full`: the queue already has its maximum number of waiting callers.
 /// - `unstaffed`: no agent is logged in. Without a next step or a destination, the caller waits.
 /// - `called_back`: the caller pressed 1 to request a callback, in a queue that offers them.
-/// - a key (`0` to `9`, `*` or `#`) that `then` lists: the caller pressed it while no agent was ringing.
+/// - a key (`0` to `9`, `*` or `#`) that `then` lists: the caller pressed it.
 ///
 /// An outcome without a next step leads to the queue's own destination, if it has one.
 ///
@@ -205,7 +205,7 @@ pub struct StepState {
     /// The destination for which the caller has left the queue.
     #[n(112, since = 6)]
     left_for: Option<String>,
-    /// The queue's exit key, if the caller has pressed it while an agent rings. It counts unless the agent answers.
+    /// The key that the caller has pressed while an agent rings. It counts once the ringing has stopped.
     #[n(113, since = 6)]
     pressed: Option<String>,
 }
@@ -218,6 +218,18 @@ impl StepState {
 
     fn leads_on(&self, outcome: &str, then: &Then) -> bool {
         self.exits.as_ref().unwrap_or(&QueueExits::default()).leads_on(outcome, then)
+    }
+
+    fn takes_key(&self, key: char, then: &Then) -> bool {
+        (key == CALLBACK_KEY && self.may_request_callback) || self.leads_on(&key.to_string(), then)
+    }
+
+    fn follow_key(&mut self, key: String, then: &Then) -> Vec<Action> {
+        if key.starts_with(CALLBACK_KEY) && self.may_request_callback {
+            self.wants_callback = true;
+            return vec![Action::Play(vec![Prompt::built_in("call-back-noted")]), Action::Checkpoint];
+        }
+        self.leave(key, then)
     }
 
     fn leave(&mut self, outcome: String, then: &Then) -> Vec<Action> {
@@ -324,7 +336,8 @@ impl Kind for QueueStep {
             }
             _ if state.wants_callback => Vec::new(),
             Event::Started | Event::Unanswered(_) if state.pressed.is_some() => {
-                state.pressed.take().map(|key| state.leave(key, then)).unwrap_or_default()
+                state.is_ringing = false;
+                state.pressed.take().map(|key| state.follow_key(key, then)).unwrap_or_default()
             }
             Event::Started => {
                 (state.queue, state.is_ringing, state.playback) =
@@ -344,18 +357,11 @@ impl Kind for QueueStep {
                 }
                 vec![Action::Checkpoint]
             }
-            Event::Digit(CALLBACK_KEY) if !state.is_ringing && state.may_request_callback => {
-                state.wants_callback = true;
-                vec![Action::Play(vec![Prompt::built_in("call-back-noted")]), Action::Checkpoint]
-            }
-            Event::Digit(key) if state.is_ringing && state.leads_on(&key.to_string(), &Then::new()) => {
+            Event::Digit(key) if state.takes_key(key, then) && state.is_ringing => {
                 state.pressed = Some(key.to_string());
-                vec![Action::Checkpoint]
+                vec![Action::CancelDial, Action::Checkpoint]
             }
-            // A call flow's own keys are ignored while an agent is ringing.
-            Event::Digit(key) if !state.is_ringing && state.leads_on(&key.to_string(), then) => {
-                state.leave(key.to_string(), then)
-            }
+            Event::Digit(key) if state.takes_key(key, then) => state.follow_key(key.to_string(), then),
             _ => Vec::new(),
         }
     }
@@ -377,7 +383,7 @@ fn on_decision(state: &mut StepState, decision: QueueDecision, then: &Then) -> V
         {
             state.is_ringing = true;
             let dial = Action::Dial { to, ring: Some(ring), is_screened: false, plays_ringback: false };
-            // Keys are ignored while an agent rings, so replace the announcement with music.
+            // The position is of no interest while an agent rings, so music replaces the announcement.
             let query =
                 (state.playback == Playback::Announcement).then(|| Action::QueryQueue(state.queue.clone()));
             query.into_iter().chain([dial]).collect()

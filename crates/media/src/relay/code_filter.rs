@@ -32,9 +32,13 @@ impl CodeFilter {
         self.event = Some((header.payload_type, header.timestamp));
     }
 
+    pub(super) fn is_withheld(&self, header: Header) -> bool {
+        self.event == Some((header.payload_type, header.timestamp))
+    }
+
     /// Returns whether this packet is withheld, and whether the one before it was.
     pub(super) fn push(&mut self, header: Header) -> (bool, bool) {
-        let is_withheld = self.event == Some((header.payload_type, header.timestamp));
+        let is_withheld = self.is_withheld(header);
         (is_withheld, std::mem::replace(&mut self.was_withheld, is_withheld))
     }
 }

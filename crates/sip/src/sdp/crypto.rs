@@ -40,8 +40,8 @@ impl Crypto {
     pub fn parse(value: &str) -> Option<Crypto> {
         let mut parts = value.split_whitespace();
         let (tag, suite, keys) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?);
-        let (suite, length) = *SUITES.iter().find(|(known, _)| *known == suite)?;
-        let keys = keys.strip_prefix("inline:")?;
+        let (suite, length) = *SUITES.iter().find(|(known, _)| known.eq_ignore_ascii_case(suite))?;
+        let (_, keys) = keys.split_once(':').filter(|(method, _)| method.eq_ignore_ascii_case("inline"))?;
         // A lifetime and an MKI, which has a colon, may follow the key.
         let mut fields = keys.split('|');
         let key = fields.next()?;

@@ -109,6 +109,7 @@ pub(super) fn close_call(
     let mut inbound_call_id = state.calls.inbound_call_id(id);
     state.streams.remove_streams(&state.calls, step, id);
     let mut endpoints = endpoints(&state.common, &state.calls, &state.registrations, id);
+    crate::registrations::verdicts::note_end(state, id, at);
     state.calls.note_parting(&state.common, id);
     let Some(mut call) = state.take_call(id) else { return 0 };
     let mut stream_attempts = call.attempts.split_off(crate::streams::STREAM_ATTEMPTS.start());

@@ -78,7 +78,7 @@ impl FormerNetworks {
 }
 
 /// One alert for each user whose right password has recently come from elsewhere.
-pub(crate) fn alerts(state: &State, is_wanted: impl Fn(TenantId) -> bool) -> impl Iterator<Item = Alert> {
+pub fn alerts(state: &State, is_wanted: impl Fn(TenantId) -> bool) -> impl Iterator<Item = Alert> {
     let hold_ms = AlertKind::PasswordMisused.declaration().hold_minutes * 60_000;
     let recent = state.registrations.failures().values().filter(move |failure| {
         failure.report.why == AuthFailureReason::NetworkNotAllowed

@@ -57,7 +57,7 @@ impl Resource for SipProxy {
     }
 }
 
-/// What stands between a phone and the node.
+/// The server between a phone and the node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub enum Behind {
     /// A listed proxy, which has got the request from this address.
@@ -66,9 +66,9 @@ pub enum Behind {
     /// A listed server that names no phone.
     #[n(2)]
     SharedAddress,
-    /// A proxy that is not listed, and so counts as the phone's own address.
+    /// A proxy that is not listed, and so counts as the phone's own address. The lowest `Via` names this host.
     #[n(3)]
-    Unlisted,
+    Unlisted(#[n(1)] Option<IpAddr>),
 }
 
 impl Behind {
@@ -77,7 +77,16 @@ impl Behind {
         match behind {
             Some(Behind::Proxy(address)) => Some(address),
             Some(Behind::SharedAddress) => None,
-            Some(Behind::Unlisted) | None => Some(source),
+            Some(Behind::Unlisted(_)) | None => Some(source),
+        }
+    }
+
+    /// The host from which the phone is likely to send RTP. A proxy carries only its SIP.
+    pub fn rtp_host(self) -> Option<IpAddr> {
+        match self {
+            Behind::Proxy(address) => Some(address.ip()),
+            Behind::SharedAddress => None,
+            Behind::Unlisted(host) => host,
         }
     }
 }

@@ -102,6 +102,7 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         67 => Bound::Rule("a queue call stays for 15 minutes, and other records until the next tick"),
         68 => Bound::Follows(Share::Users),
         69 => Bound::Rule("a tenant has at most DISPLAYS_MAX"),
+        52 => Bound::Rule("a tenant has at most VERDICTS_MAX"),
         17 => Bound::Follows(Share::Queues),
         57 | 58 => Bound::Follows(Share::RingGroups),
         19 | 21 | 22 | 81 | 84 => Bound::Follows(Share::Numbers),

@@ -38,7 +38,7 @@ const OUTLIVING: [(&[u64], &str); 4] = [
 /// The tables whose rows go with a tenant, and that are not in `KEPT_TABLES`.
 const NOT_RESTORED: [(&[u64], &str); 6] = [
     (&[69], "credentials"),
-    (&[3, 10, 46, 94], "phones register again"),
+    (&[3, 10, 46, 52, 94], "phones register, and are tested, again"),
     (&[19, 36, 84, 91], "the restore of a resource makes or brings its row"),
     (&[30, 32, 39, 43, 44, 72, 95, 96], "pending work would be late, and its errors are outdated"),
     (&[42, 59, 80, 82, 85, 100], "the rows count for a short time"),

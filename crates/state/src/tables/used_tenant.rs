@@ -52,6 +52,7 @@ fn fill_phones(state: &mut State) {
     let lost = last.spec.clone();
     state.push.edit().bindings.insert(row.clone(), PushBinding { last: last.clone(), address });
     state.registrations.edit().lost_pbxs.insert((ID, "101".into()), lost);
+    state.registrations.edit().verdicts.insert((ID, "Snom D785".into(), "10.1".into()), Default::default());
     let from = IpAddr::from([192, 0, 2, 1]);
     let (user, why, user_agent) = ("101".to_owned(), AuthFailureReason::WrongPassword, String::new());
     let report = AuthFailureReport { from, user: user.clone(), tenant: Some(ID), why, user_agent, count: 1 };

@@ -23,7 +23,7 @@ const STAYING_TABLES: [(&[u64], &str); 9] = [
         &[14, 15, 22, 35, 47, 49, 51, 53, 54, 72],
         "the provider's trunks, spend, ageing DIDs, former tenants, gateways and tests",
     ),
-    (&[3, 10, 46, 94], "phones register again"),
+    (&[3, 10, 46, 52, 94], "phones register, and are tested, again"),
     (&[4, 5, 24, 34, 39, 43, 44, 80, 95], "calls and pending work finish where they are"),
     (&[30, 32, 91, 96], "deliveries refer to this cluster's events and CDR numbers"),
     (&[42, 85, 88, 89], "the rows last for a short time"),

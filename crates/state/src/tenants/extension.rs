@@ -224,6 +224,11 @@ pub struct Extension {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub allowed_networks: Option<Vec<crate::config::Network>>,
+    /// For each forward, what a phone's key or code has replaced: voicemail while the user's target is on, and that
+    /// target while it is off. Any other change of `forward` clears it.
+    #[n(271, since = 7)]
+    #[serde(skip)]
+    pub former_forward: Option<Box<Forward>>,
 }
 
 /// The entry in [`Extension::refuses`] that matches callers without a number.
@@ -420,6 +425,8 @@ impl Resource for Extension {
             DtmfFallback::complete(self.dtmf_fallback, former.and_then(|one| one.dtmf_fallback));
         self.unlisted = self.unlisted.or_else(|| former?.unlisted).filter(|is_unlisted| *is_unlisted);
         self.complete_reach(former);
+        let same_forward = former.filter(|former| former.forward == self.forward);
+        self.former_forward = self.former_forward.take().or_else(|| same_forward?.former_forward.clone());
         crate::registrations::networks::complete(
             &mut self.allowed_networks,
             former.and_then(|one| one.allowed_networks.as_ref()),

@@ -44,7 +44,7 @@ static DEFAULT_CODES: FeatureCodes = FeatureCodes { preset: CodePreset::Tandem, 
 impl FeatureCodes {
     /// The codes that are switched on, by the name of their feature.
     pub fn by_name(&self) -> BTreeMap<String, String> {
-        self.active().map(|(row, code)| (row.name.to_owned(), code.to_owned())).collect()
+        ROWS.iter().filter_map(|row| Some((row.name.to_owned(), self.code_of(row)?.to_owned()))).collect()
     }
 
     /// The codes that a person's number can follow.
@@ -59,8 +59,15 @@ impl FeatureCodes {
         Some(code).filter(|code| !code.is_empty())
     }
 
+    /// The codes that claim their keys. An attended transfer is keyed during a call, and the preset's phone test is
+    /// younger than the tenants' codes, so it yields to them.
     fn active(&self) -> impl Iterator<Item = (&'static Row, &str)> {
-        ROWS.iter().filter_map(move |row| Some((row, self.code_of(row)?)))
+        let claims = |row: &&Row| match row.feature {
+            Feature::AttendedTransfer => false,
+            Feature::PhoneTest => self.codes.contains_key(row.name),
+            _ => true,
+        };
+        ROWS.iter().filter(claims).filter_map(move |row| Some((row, self.code_of(row)?)))
     }
 }
 
@@ -135,6 +142,23 @@ impl<'a> CodeTable<'a> {
         let is_padded =
             matches!(feature, Feature::Park | Feature::Unpark) && rest.len() == 2 && self.pads_slots();
         Some((feature, rest.strip_prefix('0').filter(|_| is_padded).unwrap_or(rest)))
+    }
+
+    /// The codes that work, by the name of their feature.
+    pub fn by_name(self) -> BTreeMap<String, String> {
+        let mut codes = self.config.by_name();
+        codes.retain(|name, code| name != Feature::PhoneTest.name() || self.is_phone_test(code));
+        codes
+    }
+
+    /// Whether the keys dial the phone test. They do not if they have another meaning for the tenant.
+    pub fn is_phone_test(self, dialled: &str) -> bool {
+        self.code(Feature::PhoneTest) == Some(dialled)
+            && !super::legacy::predates_phone_test(self.common)
+            && self.find(dialled).map_or(dialled.starts_with('*'), |(feature, rest)| {
+                feature == Feature::PhoneTest
+                    || (feature.row().is_some_and(|row| row.takes.is_extension()) && !self.is_internal(rest))
+            })
     }
 
     /// The queue that has this internal number, which can follow the code that toggles an agent's login.

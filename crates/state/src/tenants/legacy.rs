@@ -20,3 +20,10 @@ crate::before_version! { 6:
     /// Tenants and devices have no transport, and devices no managed security.
     pub(super) fn predates_phone_security;
 }
+
+crate::before_version! { 7:
+    /// An extension does not remember the forwards that its user has replaced or switched off.
+    pub fn forgets_forwards;
+    /// There are no feature codes for a phone test and an attended transfer.
+    pub fn predates_phone_test;
+}

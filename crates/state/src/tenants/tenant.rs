@@ -177,6 +177,11 @@ pub struct Tenant {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub allowed_networks: Option<Vec<crate::config::Network>>,
+    /// Recording announcement. An outside party whom a user calls hears the prompt `call-recorded` when the recording
+    /// begins. If omitted, an existing tenant keeps its setting.
+    #[n(271, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub announce_recording: Option<bool>,
     /// Shares. The most that the tenant may hold of the cluster's shared tables, by the name of the share, in place of
     /// the defaults. Only an operator can change them. If omitted, an existing tenant keeps its shares; an empty object
     /// restores the defaults. Example: `{"voicemail":80000}`.
@@ -305,6 +310,7 @@ impl Default for Tenant {
             hold_music: None,
             phone_transport: None,
             allowed_networks: None,
+            announce_recording: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,
@@ -429,6 +435,8 @@ impl Resource for Tenant {
         self.blocklist = self.blocklist.take().or_else(|| former?.blocklist.clone());
         self.change_blocklist(&[], &[]);
         self.complete_dialling(former);
+        self.announce_recording =
+            self.announce_recording.or_else(|| former?.announce_recording).filter(|is_on| *is_on);
         crate::registrations::networks::complete(
             &mut self.allowed_networks,
             former.and_then(|one| one.allowed_networks.as_ref()),

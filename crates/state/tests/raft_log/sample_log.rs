@@ -84,7 +84,7 @@ fn tenant(name: &str) -> Tenant {
     }
 }
 
-fn extension(number: &str) -> Extension {
+pub(crate) fn extension(number: &str) -> Extension {
     let secret = Digests { md5: "0".repeat(32), sha256: "0".repeat(64) };
     Extension {
         number: number.into(),

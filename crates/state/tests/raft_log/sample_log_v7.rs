@@ -47,6 +47,29 @@ fn call_centre() -> Vec<Proposal> {
     commands.into_iter().zip(900..).map(by_operator).collect()
 }
 
+/// A SIP proxy, a firmware, and an extension's allowed networks and former forward.
+fn phones() -> Vec<Proposal> {
+    use serde_json::{from_value, json};
+    use tandem_state::config::{ConfigChange, Extension, Forward, SipProxy};
+    let proxy: SipProxy = from_value(json!({"name": "edge", "networks": ["192.0.2.0/28"]})).unwrap();
+    let firmware: tandem_state::phones::Firmware = from_value(
+        json!({"name": "t54w", "vendor": "yealink", "model": "T54W", "url": "https://example.com/a.rom"}),
+    )
+    .unwrap();
+    let extension = Extension {
+        former_forward: Some(Box::new(Forward { no_answer: "101".into(), ..Forward::default() })),
+        allowed_networks: from_value(json!(["198.51.100.0/24"])).unwrap(),
+        ..crate::sample_log::extension("177")
+    };
+    let changes =
+        [ConfigChange::put("", proxy), ConfigChange::put("", firmware), ConfigChange::put("acme", extension)];
+    let by_operator = |(change, seq): (ConfigChange, u64)| Proposal {
+        principal: tandem_state::Principal::Token("ops".into()),
+        ..node_proposal(1, seq, Command::Configure { changes: vec![change] })
+    };
+    changes.into_iter().zip(950..).map(by_operator).collect()
+}
+
 fn commands() -> Vec<Command> {
     let test = |action| IntegrationAction::TrunkTest("carrier".into(), Box::new(action)).into();
     let order = TestOrder { did: "+442079460199".into(), ..TestOrder::default() };
@@ -57,6 +80,6 @@ fn commands() -> Vec<Command> {
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
-    let own = commands().into_iter().zip(7..).map(one).chain([at(2_900, call_centre())]);
+    let own = commands().into_iter().zip(7..).map(one).chain([at(2_900, call_centre()), at(2_950, phones())]);
     [genesis(), at(2_000, raise())].into_iter().chain(own).collect()
 }

@@ -73,6 +73,9 @@ impl Call {
         let is_caller = id == self.legs.caller.id;
         if self.transfers.is_transferor(id) {
             self.legs.respond_without_body(id, key, message, 200, None);
+            if let Some(consulted) = self.transfers.end_consultation(&mut self.legs) {
+                self.select_winner(now, consulted);
+            }
             return self.transfers.on_transferor_hangup(&mut self.legs, &mut self.attempts, now, id);
         }
         if self.recall_hasty_transferor(now, id, &key, message) {
@@ -89,16 +92,11 @@ impl Call {
         }
         let Some(leg) = self.legs.leg_mut(id) else { return };
         if leg.awaits_confirmation() {
+            let cause = if self.transfers.has_consulted() { Cause::NormalClearing } else { Cause::Declined };
             self.legs.respond_without_body(id, key, message, 200, None);
-            self.attempts.end_unconfirmed(&self.legs, now, id, Cause::Declined);
+            self.attempts.end_unconfirmed(&self.legs, now, id, cause);
             self.legs.terminate_leg(id);
-            return self.dialling.fail_confirmation(
-                &mut self.legs,
-                &mut self.attempts,
-                now,
-                id,
-                Cause::Declined,
-            );
+            return self.dialling.fail_confirmation(&mut self.legs, &mut self.attempts, now, id, cause);
         }
         if matches!(leg.dialog.stage(), Stage::ByeAfterAck { .. } | Stage::Over) {
             // The BYE crossed ours, so it ends only this leg.

@@ -20,6 +20,7 @@ use std::collections::VecDeque;
 
 use fax::T38Policy;
 use position::FlowPosition;
+use position::phone_test::TestStage;
 use tandem_callflow::{Action, Event, MailboxAction, MonitorMode, Prompt, QueueDecision, Span};
 use tandem_media::plan::{
     AudioSegment, Clip, ConferenceId, EndId, EndPlan, ListenMode, MediaPlan, ProcessorPlan, SpeakMode,
@@ -37,7 +38,7 @@ use super::features::confirmation::name_recording_id;
 use super::features::monitoring::monitoring_conference;
 use super::leg::Leg;
 use super::leg::SignallingPath;
-use super::legs::Legs;
+use super::legs::{Due, Legs};
 use super::{Call, CheckpointState, Creation, Effect, Output, Phase};
 use crate::features::Request;
 use crate::machine::Now;
@@ -69,6 +70,7 @@ enum FlowOutput {
         to: Vec<String>,
         ring_ms: u64,
     },
+    CancelDial,
     Fax(tandem_callflow::Fax),
     ReplaceLeg(LegId),
     /// The flow has ended, and this is why its last dial failed.
@@ -119,6 +121,8 @@ struct FlowState {
     cause: Option<Cause>,
     /// The ID of the recording of the caller that is in progress.
     recording: Option<u128>,
+    /// The caller has reached nobody, and has heard no prompt since.
+    is_failure_untold: bool,
     /// The number of finished recordings.
     recordings_done: u32,
     /// The caller's remaining voicemail messages, once they are loaded.
@@ -191,6 +195,7 @@ impl FlowState {
             needs_checkpoint: false,
             cause: None,
             recording: None,
+            is_failure_untold: false,
             recordings_done,
             messages: None,
             message: None,
@@ -235,6 +240,7 @@ impl FlowState {
 
     fn play(&mut self, names: impl Iterator<Item = String>, repeats: bool) {
         self.clips = self.clips.wrapping_add(1);
+        self.is_failure_untold &= repeats;
         let sources = names.map(|name| AudioSegment { name, samples: None }).collect();
         self.clip = Some(Clip { id: self.clips, segments: sources, repeats });
     }
@@ -293,6 +299,11 @@ impl FlowRunner {
 
     pub(super) fn has_media(&self) -> bool {
         self.running.as_ref().is_some_and(|running| running.has_media)
+    }
+
+    /// Keeps the step from ringing further targets.
+    pub(super) fn stop_timer(&mut self) {
+        self.running.iter_mut().for_each(|running| running.wake_ms = None);
     }
 
     /// Notes that the flow's progress needs a checkpoint.
@@ -385,9 +396,13 @@ impl Call {
         self.run_step(now, Event::Started);
     }
 
-    /// Sets the language of spoken numbers. A flow's first step may have started already, but it speaks no number.
-    pub fn set_language(&mut self, language: tandem_callflow::Language) {
-        self.flow.language = language;
+    /// Takes the tenant's settings. A flow's first step may have started already, but it speaks no number.
+    pub fn follow_tenant(&mut self, view: &state::State) {
+        let tenant = self.legs.info.tenant;
+        self.flow.language = view.language_of(tenant);
+        let code = state::config::CodeTable::of(view, tenant).code(state::config::Feature::AttendedTransfer);
+        self.transfers.set_attended_code(code.unwrap_or_default().to_owned());
+        self.recorder.set_announces(view.tenant(tenant).is_some_and(|own| own.announce_recording.is_some()));
     }
 
     /// Passes an event to the current step and performs the resulting actions.
@@ -438,16 +453,19 @@ impl Call {
             }
             Some(FlowOutput::Answer) => self.answer_locally(now),
             Some(FlowOutput::Dial { to, ring_ms }) => self.resolve_targets(now, to, ring_ms),
+            Some(FlowOutput::CancelDial) => self.legs.request(Due::DialFailed(Cause::Cancelled)),
             Some(FlowOutput::Fax(fax)) => self.begin_fax(now, fax),
             Some(FlowOutput::ReplaceLeg(leg)) => self.replace_in_other_call(now, leg),
             Some(FlowOutput::End(cause)) if self.transfers.is_active() => {
                 self.on_transfer_failed(now, cause.unwrap_or(Cause::NoAnswer));
             }
-            // An answered caller gets no SIP status, so a prompt must tell of the failure.
+            // An answered caller gets no SIP status, so it returns to its transferor or a prompt tells of the failure.
             Some(FlowOutput::End(cause)) if self.legs.caller.dialog.is_confirmed() => {
-                let has_failed =
-                    cause.is_some() && self.flow.position().is_some_and(FlowPosition::only_dials);
-                match FlowPosition::announcement("not-available").filter(|_| has_failed) {
+                let has_failed = self.flow.running.as_ref().is_some_and(|running| running.is_failure_untold);
+                match FlowPosition::failure_announcement().filter(|_| has_failed) {
+                    Some(_) if self.transfers.reopen() => {
+                        self.on_transfer_failed(now, cause.unwrap_or(Cause::NoAnswer))
+                    }
                     Some(announcement) => self.restart_flow_at(now, announcement),
                     None => self.finish(now, Cause::NormalClearing),
                 }
@@ -458,6 +476,9 @@ impl Call {
 
     /// Routes a DTMF digit to answer confirmation, the call flow or the in-call feature codes.
     pub(super) fn on_dtmf(&mut self, now: Now, end: EndId, digit: char, is_withheld: bool) {
+        if self.transfers.on_consultation_key(&mut self.legs, end, digit) {
+            return;
+        }
         if let Some(confirming) = self.legs.confirming_leg_at(end) {
             return self.on_confirmation_dtmf(now, confirming, digit);
         }
@@ -497,6 +518,12 @@ impl Call {
         let is_present =
             |running: &FlowState| running.clip.as_ref().is_some_and(|present| present.id == clip);
         if self.legs.is_in_flow() && self.flow.running.as_deref().is_some_and(is_present) {
+            if let Some(running) =
+                self.flow.running.as_mut().filter(|one| one.position.test_stage() == Some(TestStage::Echo))
+            {
+                running.clip = None;
+                self.legs.request(Due::Media);
+            }
             self.run_step(now, Event::Played);
         }
     }

@@ -273,6 +273,8 @@ pub enum Effect {
     HangUpConsultation(CallId),
     /// Tell this supervisor's call that its agent has left. A call at another node finds out when it moves here.
     EndMonitoring(CallId),
+    /// Asks for an [`Input::Move`] to any other node, for a phone test.
+    MoveElsewhere,
     /// This carrier address has failed: try other addresses first for a while.
     AvoidAddress(SocketAddr),
     /// Count a call that ends because the carrier of this trunk has refused its takeover.

@@ -136,6 +136,7 @@ impl Leg {
         let mut leg = Leg::new(id, LegDirection::In, party, path, route, dialog, media);
         leg.party.withhold_if(caller_id::requests_privacy(&invite));
         leg.read_capabilities(&invite);
+        leg.media.rtp_host = crate::endpoint::sender::first_host(&invite).filter(|_| !leg.is_trunk());
         leg.take_first_offer(&invite, settings);
         Ok(leg)
     }
@@ -262,6 +263,7 @@ impl Leg {
     pub(super) fn address(&mut self, target: &Target) {
         self.path.turn_to(target.flow.clone(), target.sent_by.clone());
         self.dialog.route_to(target);
+        self.media.rtp_host = target.rtp_host;
         if let Some(line) = &target.trunk_line {
             let caller = &line.caller_id.caller;
             self.dialog.present(self.id, &caller.name, &caller.uri, Some(&line.called));

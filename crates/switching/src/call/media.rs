@@ -41,6 +41,9 @@ use super::signalling::messages;
 use super::{Call, Effect, Phase, Settings};
 use crate::machine::Now;
 
+/// The lowest payload type that has no fixed codec (RFC 3551).
+const FIRST_DYNAMIC_TYPE: u8 = 96;
+
 /// Whether an INVITE can be relayed: it has no SDP, or its SDP has an audio or T.38 stream that Tandem supports.
 pub fn is_relayable(invite: &Message) -> bool {
     match messages::sdp_text(invite) {
@@ -215,6 +218,7 @@ impl Leg {
     /// Builds the local SDP with Tandem's own codecs: an answer to this leg's offer, or an offer if there was none.
     /// Returns `None` if there is no common codec.
     pub(super) fn own_sdp(&mut self, preference: Preference) -> Option<SdpText> {
+        self.choose_decodable_line();
         let offer = if self.media.remote.is_known() { Some(self.media.remote.parsed()?) } else { None };
         let (session_id, version) = (self.media.local.session_id(), self.media.local.version());
         let local_address = self.rtp_address();
@@ -231,6 +235,24 @@ impl Leg {
             ),
         };
         Some(self.set_local_sdp(sdp))
+    }
+
+    /// Where an offer has several audio lines and Tandem knows no codec of the first, keeps a later one that it can use.
+    fn choose_decodable_line(&mut self) {
+        let Some(offer) = self.media.remote.parsed() else { return };
+        let is_usable = |line: &Media| {
+            line.kind == "audio"
+                && relay::is_relayable(line)
+                && line.crypto().is_some() == self.remote_crypto().is_some()
+                && self.media.own_codecs.choose(Preference::Theirs, &line.codecs()).is_some()
+        };
+        if let Some(at) =
+            offer.media.iter().position(is_usable).filter(|at| relay::main_line(offer) < Some(*at))
+        {
+            let mut part = offer.clone();
+            relay::keep_audio_line(&mut part, at);
+            self.media.remote.narrow(&part);
+        }
     }
 
     /// The band of this leg's codec. Before the answer, it is the band of the first supported codec in the leg's offer.
@@ -310,26 +332,26 @@ impl Leg {
         }
     }
 
-    /// Whether a carrier answered with none of the offered audio codecs, or rejected all streams (RFC 3264 section 6).
-    /// Such a call would be billed but have no audio.
-    pub(super) fn is_answered_without_offered_codec(&self) -> bool {
-        self.is_trunk() && self.accepts_no_offered_codec()
-    }
-
-    /// Whether the party's SDP answer has none of the audio codecs of Tandem's offer.
-    pub(super) fn accepts_no_offered_codec(&self) -> bool {
-        let Some((offer, answer)) = self.media.local.parsed().zip(self.media.remote.parsed()) else {
+    /// The one check of an SDP answer to Tandem's offer, in any message and on any kind of leg. An answer is useless if
+    /// it cannot be read, rejects all streams, or has none of the offered audio codecs (RFC 3264 section 6).
+    pub(in crate::call) fn is_useless_answer(&self, answer: Option<&SdpText>) -> bool {
+        let Some(answer) = answer.and_then(SdpText::parsed) else { return true };
+        let offer = self.media.local.parsed();
+        let Some(offered) = offer.and_then(|offer| offer.audio_agreed_with(Some(answer))) else {
             return false;
         };
-        let Some(offered) = offer.audio_agreed_with(Some(answer)) else { return false };
-        let Some(answered) = answer.audio() else { return answer.media.iter().all(|line| line.port == 0) };
+        let Some(answered) = answer.audio() else { return answer.rejects_all() };
         // A payload type that the answer does not define has the meaning that the offer gave it.
         let types = answered.formats.iter().filter_map(|format| format.parse().ok());
         let codecs = types.filter_map(|number| answered.codec(number).or_else(|| offered.codec(number)));
         let ours = offered.codecs();
-        !codecs
-            .filter(|codec| !codec.is_auxiliary())
-            .any(|codec| ours.iter().any(|our| our.name.eq_ignore_ascii_case(&codec.name)))
+        // Some phones have a name of their own for a static payload type, such as `G729a`.
+        !codecs.filter(|codec| !codec.is_auxiliary()).any(|codec| {
+            ours.iter().any(|our| {
+                our.name.eq_ignore_ascii_case(&codec.name)
+                    || (our.payload_type == codec.payload_type && our.payload_type < FIRST_DYNAMIC_TYPE)
+            })
+        })
     }
 
     /// The codecs that the leg's trunk allows, unless it allows all.
@@ -480,7 +502,7 @@ pub(super) fn music_on_hold() -> Clip {
     Clip { id: u32::MAX - 1, segments, repeats: true }
 }
 
-fn ringback() -> Clip {
+pub(super) fn ringback() -> Clip {
     let segments = vec![AudioSegment { name: super::flow::RINGBACK.to_owned(), samples: None }];
     Clip { id: u32::MAX - 3, segments, repeats: true }
 }

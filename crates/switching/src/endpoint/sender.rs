@@ -1,6 +1,6 @@
 //! Finds the phone behind a request's proxies.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -9,6 +9,12 @@ use tandem_state::registrations::Behind;
 use tandem_state::{Flow, State};
 
 use super::relay;
+
+/// The host from which the first proxy has got a request. It may be forged. `None` without a proxy.
+pub(crate) fn first_host(request: &Message) -> Option<IpAddr> {
+    let lowest = request.values(Header::Via).skip(1).last()?;
+    Via::parse(lowest).ok()?.source().map(|source| source.ip())
+}
 
 /// Where a phone's request has come from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,7 +37,10 @@ impl Sender {
             };
             (hop, behind) = (next, Some(Behind::Proxy(next)));
         }
-        Sender { source, behind: behind.or_else(|| below.next().map(|_| Behind::Unlisted)) }
+        Sender {
+            source,
+            behind: behind.or_else(|| below.next().map(|_| Behind::Unlisted(first_host(request)))),
+        }
     }
 
     /// The phone's own public address, if it is known.

@@ -210,7 +210,9 @@ fn step(ctx: &NodeContext<'_>, record: &state::Call, program: &state::Program) -
         return position.map(|position| position.at_step_of(program)).or_else(|| FlowPosition::transfer(did));
     }
     if let Some(number) = FlowPosition::forwarding_extension(program) {
+        let transferor = &links::last_transferor(ctx.view, record).unwrap_or_default().number;
         let call = routing::handling::Approach::direct(&ctx.view.calls.party_in_flow(record).number);
+        let call = routing::handling::Approach { transferor, ..call };
         let own = ctx.view.extension(record.tenant, number);
         let own = own.map(|own| call.with_its_forwards(ctx.view, record.tenant, own));
         let flow_position = own.and_then(|own| FlowPosition::forwarding(&own, false));
@@ -470,14 +472,32 @@ pub fn on_trunk_source_moved(ctx: &NodeContext<'_>, call: &Call, trunk: &str) ->
     call.legs_in_use().filter_map(moved).collect()
 }
 
-/// The inputs for a call when a phone has registered: its legs that await a target refresh use the new flow.
+/// The inputs for a call when a phone has registered: its legs that await a target refresh use the new flow, and so
+/// does a leg whose phone has moved there.
 pub fn on_phone_registered(ctx: &NodeContext<'_>, call: &Call, binding: &Binding) -> Vec<Input> {
     let spec = &binding.spec;
     let user = ctx.view.effective_extension(spec.tenant, &spec.number);
-    let legs = call.legs_awaiting_refresh().filter(|leg| [&spec.number, user].contains(&leg.phone().number));
-    let legs = legs.filter(|_| call.tenant() == spec.tenant);
+    let is_awaiting = |leg: &call::Leg| call.legs_awaiting_refresh().any(|other| other.id == leg.id);
+    let settled = call.legs_in_use().filter(|leg| !is_awaiting(leg));
+    let moved = settled.filter(|leg| routing::reconnect::has_moved_to(ctx.view, &leg.phone(), binding));
+    let legs = call.legs_awaiting_refresh().chain(moved);
+    let legs =
+        legs.filter(|leg| call.tenant() == spec.tenant && [&spec.number, user].contains(&leg.phone().number));
     legs.map(|leg| Input::Reachable { leg: leg.id, path: path_of_binding(ctx.view, &leg.phone(), binding) })
         .collect()
+}
+
+/// The calls in which the phone of a new registration may be.
+pub fn calls_of_phone(
+    view: &tandem_state::State,
+    Binding { spec, .. }: &Binding,
+) -> Vec<tandem_state::CallId> {
+    let user = view.effective_extension(spec.tenant, &spec.number);
+    if !view.calls.is_on_call(&view.common, spec.tenant, user) {
+        return Vec::new();
+    }
+    let has_phone = |call: &&state::Call| call::legs_of(view, call).any(|leg| leg.party.number == user);
+    view.calls.of_tenant(spec.tenant).filter(has_phone).map(|call| call.id).collect()
 }
 
 /// Whether, according to the replicated state, a party of this call was last offered media at this address. The new

@@ -146,9 +146,28 @@ pub(crate) fn forwarded(
         may_call || routing::external_number(state, tenant, to).is_none()
     })?;
     let mut forward = known.forward.as_deref().cloned().unwrap_or_default();
-    to.clone_into(destination(&mut forward, when));
-    let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
-    Some(Extension { forward, ..known.clone() })
+    let mut former = known.former_forward.as_deref().cloned().unwrap_or_default();
+    let (present, other) = (destination(&mut forward, when), destination(&mut former, when));
+    let replaced = std::mem::replace(present, to.to_owned());
+    if to.is_empty() && !replaced.is_empty() {
+        // The user switches the own forward off, and not the mailbox that it has replaced.
+        if other == VOICEMAIL && replaced != VOICEMAIL {
+            VOICEMAIL.clone_into(present);
+        }
+        *other = replaced;
+    } else if !to.is_empty() && (replaced.is_empty() || replaced == VOICEMAIL) && replaced != to {
+        *other = replaced;
+    }
+    let [forward, former] = [forward, former].map(|one| Some(Box::new(one)).filter(|one| !one.is_none()));
+    let former_forward = former.filter(|_| !tandem_state::tenants::legacy::forgets_forwards(state));
+    Some(Extension { forward, former_forward, ..known.clone() })
+}
+
+/// The target of a forward that its user has switched off, or that is on.
+pub(crate) fn last_target(own: &Extension, when: ForwardCondition) -> Option<String> {
+    let both = [&own.forward, &own.former_forward].into_iter().flatten();
+    let targets = both.map(|one| destination(&mut one.as_ref().clone(), when).clone());
+    targets.filter(|to| !to.is_empty()).min_by_key(|to| to == VOICEMAIL)
 }
 
 /// Whether a BLF key with this feature code is lit on an extension's phones. `None` if the code has no BLF state.

@@ -32,10 +32,10 @@ const CONDITIONS: [(&str, ForwardCondition); 3] = [
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum KeyPress {
     Dnd(bool),
-    /// An empty `to` cancels the forward.
+    /// An empty `to` cancels the forward, and none switches the last target on again.
     Forward {
         when: ForwardCondition,
-        to: String,
+        to: Option<String>,
         rings: Option<u64>,
     },
 }
@@ -55,11 +55,11 @@ impl KeyPress {
         let kind = element(body, "forwardingType")?;
         let (_, when) = CONDITIONS.into_iter().find(|(name, _)| *name == kind)?;
         let to = match is_on("activateForward")? {
-            true => element(body, "forwardDN").map(user_part).filter(|to| !to.is_empty())?,
-            false => "",
+            true => element(body, "forwardDN").map(user_part).filter(|to| !to.is_empty()),
+            false => Some(""),
         };
         let rings = element(body, "ringCount").and_then(|count| count.parse().ok());
-        Some(KeyPress::Forward { when, to: to.to_owned(), rings })
+        Some(KeyPress::Forward { when, to: to.map(str::to_owned), rings })
     }
 
     /// The extension after this change. `None` if nothing changes, or if a feature code would be refused as well.
@@ -68,6 +68,7 @@ impl KeyPress {
         let now = match self {
             KeyPress::Dnd(is_on) => Extension { do_not_disturb: *is_on, ..known.clone() },
             KeyPress::Forward { when, to, rings } => {
+                let to = to.clone().or_else(|| settings::last_target(known, *when))?;
                 let is_mailbox = CodeTable::of(state, tenant).code(Feature::Voicemail) == Some(to.as_str());
                 let to = if is_mailbox { VOICEMAIL } else { to.as_str() };
                 let mut now = settings::forwarded(state, tenant, number, *when, to)?;
@@ -195,6 +196,21 @@ mod tests {
 
     fn forward(state: &State) -> Forward {
         state.extension(ACME, "101").unwrap().forward.as_deref().cloned().unwrap_or_default()
+    }
+
+    #[test]
+    fn a_forward_that_is_switched_off_gives_way_to_voicemail_again_and_keeps_its_number() {
+        const MOBILE: &str = "+447700900103";
+        let mut state = fixture::state().at_version(7);
+        let mut no_answer = |is_on, to| {
+            press(&mut state, &forwarding("forwardNoAns", is_on, to, 3));
+            forward(&state).no_answer
+        };
+        let keys = [(true, "*97"), (true, "102"), (true, MOBILE), (false, MOBILE), (true, ""), (false, "")];
+        let targets = [VOICEMAIL, "102", MOBILE, VOICEMAIL, MOBILE, VOICEMAIL];
+        assert_eq!(keys.map(|(is_on, to)| no_answer(is_on, to)), targets);
+        let keys = [(false, ""), (true, "102"), (false, ""), (true, "")];
+        assert_eq!(keys.map(|(is_on, to)| no_answer(is_on, to)), ["", "102", "", "102"]);
     }
 
     #[test]

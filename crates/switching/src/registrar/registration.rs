@@ -43,7 +43,8 @@ impl Connectivity {
         match self {
             Connectivity::WebSocket => (2_500, 1_000),
             Connectivity::BehindNat => (17_000, 6_000),
-            Connectivity::Direct | Connectivity::Connection => (24_000, 12_000),
+            // A SIP ALG makes a phone behind NAT look direct.
+            Connectivity::Direct | Connectivity::Connection => (24_000, 4_000),
         }
     }
 

@@ -426,3 +426,35 @@ fn phones_with_one_private_contact_behind_different_nats_keep_their_bindings() {
     assert_eq!(registers_behind(&mut state, 3, ("home", 3), "Expires: 0"), [2]);
     assert_eq!(registers_behind(&mut state, 2, ("rebooted", 2), hour), [2]);
 }
+
+/// A REGISTER of another phone, which has its own Call-ID.
+fn of_phone(call_id: &str, headers: &[&str]) -> Message {
+    let request = register("101", "acme.example", 1, headers);
+    let text = String::from_utf8_lossy(request.bytes())
+        .replace(&format!("Call-ID: {}", request.call_id()), &format!("Call-ID: {call_id}"));
+    Message::parse(text.into()).unwrap()
+}
+
+#[test]
+fn a_phone_with_ever_new_ports_evicts_its_own_contacts() {
+    let mut state = state();
+    done(&mut state, 2_000, &of_phone("desk", &[B, "User-Agent: desk"]));
+    let from_port =
+        |n: u16| of_phone(&format!("app{n}"), &[&format!("Contact: <sip:101@192.0.2.1:{}>", 5_000 + n)]);
+    (1..10).for_each(|n| drop(done(&mut state, 2_000, &from_port(n))));
+    let Plan::Changes(changes) = planned(&state, 3_000, &from_port(10)) else { panic!("refused") };
+    let (candidates, _) =
+        eviction_candidates(&state, &RegistrarLimits::default(), &user(1, "101"), &changes).unwrap();
+    assert!(candidates.len() == 9 && candidates.iter().all(|one| one.spec.call_id != "desk"));
+}
+
+#[test]
+fn phones_behind_an_sbc_may_differ_only_in_a_parameter() {
+    let mut state = state().at_version(7);
+    for (call_id, parameter) in [("a", "a"), ("b", "b"), ("a after a restart", "a")] {
+        let contact = format!("Contact: <sip:101@{};ua={parameter}>", flow(0).remote.ip());
+        let via = "Via: SIP/2.0/UDP 10.0.0.7;branch=z9hG4bKp";
+        done(&mut state, 2_000, &of_phone(&call_id.replace(' ', "-"), &[&contact, via]));
+    }
+    assert_eq!(keys(&state).len(), 2);
+}

@@ -81,8 +81,8 @@ impl LoginSource<'_> {
                 let relayed = crate::endpoint::relay::address_behind(&spec.path);
                 let remote = relayed.or(spec.phone_address()).unwrap_or(spec.flow.remote);
                 // All phones behind a proxy have its port.
-                let has_own_port =
-                    !self.is_shared && spec.behind != Some(tandem_state::registrations::Behind::Unlisted);
+                let has_own_port = !self.is_shared
+                    && !matches!(spec.behind, Some(tandem_state::registrations::Behind::Unlisted(_)));
                 let is_itself = (has_own_port && remote == self.from) || spec.call_id == self.call_id;
                 let is_near = remote.ip() == self.from.ip();
                 is_near.then_some(if is_itself { SourceKind::RegisteredPhone } else { SourceKind::SameHost })

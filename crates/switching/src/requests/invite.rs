@@ -144,6 +144,12 @@ impl RequestHandler {
                 return self
                     .answer(request, Answer::of(420).with(Header::Unsupported, "replaces").stateless());
             }
+            if request.message.header(Header::Replaces).is_some()
+                && linked_calls::replaced_leg(ctx.view, &request.message).is_none()
+                && !linked_calls::is_loopback_flow(&request.flow)
+            {
+                return self.answer(request, Answer::of(481).stateless());
+            }
             return self.on_inbound_call(ctx, request, call, Some(trunk_line));
         }
         let admitted = match pbx::caller(ctx.view, &request.flow, &request.message) {

@@ -47,6 +47,8 @@ pub(crate) enum FeatureCode<'a> {
     RingGroup(&'a str),
     /// `*411`: dial by name.
     Directory,
+    /// `*8378`: test this phone.
+    PhoneTest,
     /// `*69`, if there is no call to return.
     CallReturn,
     /// `*0101`: hot desking, which logs 101 in at this phone. `*0` logs out.
@@ -65,6 +67,9 @@ pub(crate) fn parse<'a>(state: &State, tenant: TenantId, dialled: &'a str) -> Op
         return Some(FeatureCode::Set(Setting::NightMode(mode.name.clone())));
     }
     let table = CodeTable::of(state, tenant);
+    if table.is_phone_test(dialled) {
+        return Some(FeatureCode::PhoneTest);
+    }
     let (feature, rest) = table.find(dialled)?;
     let forward = |when: ForwardCondition| {
         let to = if table.code(Feature::Voicemail) == Some(rest) { VOICEMAIL } else { rest };
@@ -109,7 +114,11 @@ pub(crate) fn parse<'a>(state: &State, tenant: TenantId, dialled: &'a str) -> Op
             let (key, to) = rest.split_once('*')?;
             FeatureCode::Set(Setting::SpeedDial { key: key.to_owned(), to: to.to_owned() })
         }
-        Feature::Withhold | Feature::CallerId | Feature::AccountCode => return None,
+        Feature::Withhold
+        | Feature::CallerId
+        | Feature::AccountCode
+        | Feature::PhoneTest
+        | Feature::AttendedTransfer => return None,
     })
 }
 
@@ -167,7 +176,7 @@ pub(crate) fn find_pickup<'a>(
     let rings = |call: &&Call| {
         let legs = call.legs.iter().filter_map(|leg| state.calls.legs().get(leg));
         let mut ringing = legs.filter(|leg| is_ringing(leg));
-        ringing.any(|leg| is_meant(&leg.party.number))
+        ringing.any(|leg| is_meant(&leg.party.number) || leg.forwarders().iter().any(|own| is_meant(own)))
     };
     let calls = || state.calls.of_tenant(tenant);
     let whole = |call| PickupTarget { call, replaces_leg: None };
@@ -182,9 +191,10 @@ pub(crate) fn find_pickup<'a>(
     }
 }
 
-/// Whether the leg rings a phone, so that its call can be picked up.
+/// Whether the leg rings a phone or an extension's mobile, so that its call can be picked up.
 pub(crate) fn is_ringing(leg: &LegRecord) -> bool {
-    let is_phone = leg.trunk.is_empty() && !linked_calls::is_loopback_flow(&leg.flow);
+    let is_own = leg.trunk.is_empty() || !leg.forwarders().is_empty();
+    let is_phone = is_own && !linked_calls::is_loopback_flow(&leg.flow);
     is_phone && leg.direction == LegDirection::Out && leg.answered.is_none()
 }
 

@@ -35,6 +35,8 @@ pub(crate) struct Approach<'a> {
     pub(crate) is_private: bool,
     /// The party that sends the call here, such as a transferor or a call flow's DID.
     pub(crate) sender: &'a str,
+    /// The extension that has made the call's last transfer, or empty. A forward since then has replaced `sender`.
+    pub(crate) transferor: &'a str,
     pub(crate) diversions: &'a [Diversion],
     /// The extensions that have rejected this call, and must not ring again.
     pub(crate) rejected_by: &'a [String],
@@ -95,6 +97,7 @@ impl<'a> Approach<'a> {
             caller,
             is_private: false,
             sender: caller,
+            transferor: "",
             diversions: &[],
             rejected_by: &[],
             own_calls: &[],
@@ -206,6 +209,7 @@ impl<'a> Approach<'a> {
             is_spelling(state, tenant, to, self.caller)
                 || own == self.caller
                 || (own == self.sender && is_transferor())
+                || (own == self.transferor && state.extension(tenant, own).is_some())
                 || reported.any(|one| is_spelling(state, tenant, to, &one.number))
         };
         let mut own = Cow::Borrowed(extension);

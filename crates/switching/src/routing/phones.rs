@@ -89,7 +89,8 @@ pub(super) fn target(state: &State, here: &ThisNode, binding: &Binding) -> Optio
     };
     let sent_by = sent_by(state, &flow);
     let target = Target::new(flow, sent_by, binding.spec.contact.clone());
-    Some(Target { path: binding.spec.path.clone(), ..target })
+    let rtp_host = binding.spec.behind.and_then(tandem_state::registrations::Behind::rtp_host);
+    Some(Target { path: binding.spec.path.clone(), rtp_host, ..target })
 }
 
 /// A UDP flow from this node to the source address of a phone whose flow node is down. It may not get through; the

@@ -78,6 +78,19 @@ pub fn path_of_binding(view: &State, phone: &Phone<'_>, binding: &Binding) -> Si
     SignallingPath { is_guess, ..path_over(view, &binding.spec.flow) }
 }
 
+/// Whether the peer has left its dialog's flow for that of this new registration, as after a reconnection or a new NAT
+/// mapping. A proxy's route set keeps a dialog where it is.
+pub(crate) fn has_moved_to(view: &State, phone: &Phone<'_>, binding: &Binding) -> bool {
+    let (spec, own) = (&binding.spec, likeness(view, phone, binding));
+    let mut others =
+        view.registrations.bindings_of(spec.tenant, &spec.number).filter(|one| one.spec.key != spec.key);
+    own >= Likeness::Host
+        && (phone.trunk.is_empty() && phone.route.is_none() && spec.path.is_empty())
+        && spec.flow.transport == phone.flow.transport
+        && spec.flow.remote != phone.flow.remote
+        && !others.any(|one| one.spec.flow == *phone.flow || likeness(view, phone, one) > own)
+}
+
 /// Another connection for a request whose own has closed. Outside a dialog, only the CANCEL for a carrier gets
 /// one: the sender of any other request has other targets to try.
 pub fn other_flow(ctx: &NodeContext<'_>, closed: &Flow, request: &Message) -> Option<Flow> {

@@ -239,6 +239,7 @@ impl Resolver<'_> {
             caller: &self.caller().number,
             is_private: request.is_private,
             sender: &from.number,
+            transferor: &request.transferor,
             diversions,
             rejected_by: &request.rejected_by,
             calling_extension: request.calling_extension.as_deref(),

@@ -80,7 +80,7 @@ structs! {
         name, domain, timezone, currency, limits, dial_rules; account, reseller, recording, brand, language, speech,
         domain_aliases, shared_hosts, old_provisioning,
         outside_prefix, local_dialing, outbound_rules, fallback_trunk, staged, moving,
-        display_name, hold_music, phone_transport, allowed_networks,
+        display_name, hold_music, phone_transport, allowed_networks, announce_recording,
         main_number, default_location, feature_codes, blocklist, caller_ids, account_codes, shares
     }
     Limits {

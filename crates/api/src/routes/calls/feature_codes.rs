@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tandem_billing::cdr::variant_name;
-use tandem_state::config::{AccountCodes, CodePreset, DialRules, FeatureCodes, Resource, Tenant};
+use tandem_state::config::{AccountCodes, CodePreset, CodeTable, DialRules, FeatureCodes, Resource, Tenant};
 use tandem_state::{State, emergency};
 use utoipa::ToSchema;
 
@@ -64,12 +64,14 @@ impl FeatureCodesView {
     fn of(view: &State, tenant: &Tenant) -> FeatureCodesView {
         let emergency = emergency::numbers::of_tenant(view, tenant).map(str::to_owned).collect();
         let config = tenant.feature_codes.as_deref().cloned().unwrap_or_default();
+        let own =
+            view.tenant_by_name(&tenant.name).filter(|(_, own)| own.feature_codes == tenant.feature_codes);
         let of_preset =
             |preset| (variant_name(preset), FeatureCodes { preset, codes: BTreeMap::new() }.by_name());
         FeatureCodesView {
             dial_rules: tenant.dial_rules.clone().map(|rules| DialRules { emergency, ..rules }),
             preset: config.preset,
-            active: config.by_name(),
+            active: own.map_or_else(|| config.by_name(), |(id, _)| CodeTable::of(view, id).by_name()),
             codes: config.codes,
             presets: CodePreset::ALL.into_iter().map(of_preset).collect(),
             caller_ids: tenant.caller_ids.clone().unwrap_or_default(),

@@ -11,10 +11,16 @@ use crate::ids::TenantId;
 
 /// The most keys of a code with a star.
 const CODE_MAX: usize = 8;
+/// The fixed codes that a user keys during a call.
+const IN_CALL_CODES: [(&str, &str); 3] =
+    [("recording", "*1"), ("the blind transfer", "*2"), ("the move to a mobile", "*40")];
 /// The most collisions that a refusal names.
 const NAMED_MAX: usize = 5;
 
 fn is_well_formed(row: &Row, code: &str) -> bool {
+    if row.feature == Feature::AttendedTransfer && !code.is_empty() && !code.starts_with('*') {
+        return false;
+    }
     match code.strip_prefix('*') {
         Some("") => row.feature == Feature::LeaveVoicemail,
         Some(rest) => code.len() <= CODE_MAX && rest.bytes().all(|b| b.is_ascii_digit() || b == b'*'),
@@ -125,6 +131,16 @@ pub(crate) fn check(tenant: &Tenant) -> Result<(), ValidationError> {
         all.any(|known| known == number || number.strip_prefix(['9', '0']) == Some(known))
     };
     let mut collisions = config.collisions();
+    // The code can replace the blind transfer's, which hanging up makes anyway.
+    let attended = config
+        .codes
+        .get(Feature::AttendedTransfer.name())
+        .filter(|code| !["", "*2"].contains(&code.as_str()));
+    for (name, fixed) in IN_CALL_CODES {
+        let taken = attended.filter(|code| code.starts_with(fixed) || fixed.starts_with(code.as_str()));
+        collisions
+            .extend(taken.map(|code| format!("attended_transfer ({code}) collides with {name} ({fixed})")));
+    }
     for (name, number) in config.numbers().into_iter().filter(|(_, number)| is_emergency(number)) {
         collisions.push(format!("{name} collides with the emergency number {number}"));
     }
@@ -138,6 +154,15 @@ pub(crate) fn check_against_state(
     common: &Common,
     tenant: TenantId,
 ) -> Result<(), ValidationError> {
+    let is_new = |name: &&String| {
+        [Feature::PhoneTest, Feature::AttendedTransfer].map(Feature::name).contains(&name.as_str())
+    };
+    if let Some(name) = wanted.feature_codes.iter().flat_map(|own| own.codes.keys()).find(is_new)
+        && crate::tenants::legacy::predates_phone_test(common)
+    {
+        let why = reason!(UnknownReference, "name {}, which is not a feature", excerpt(name));
+        return Err(ValidationError::new("feature_codes", why));
+    }
     if common.tenant(tenant).is_none_or(|former| former.feature_codes == wanted.feature_codes) {
         return Ok(());
     }

@@ -75,6 +75,8 @@ pub enum Feature {
     BlockLastCaller,
     CallerId,
     AccountCode,
+    PhoneTest,
+    AttendedTransfer,
 }
 
 impl Feature {
@@ -198,7 +200,7 @@ const fn row(feature: Feature, name: &'static str, takes: Takes, codes: [&'stati
 }
 
 /// `apply` reads these codes, so a released preset changes only with the state machine version.
-pub(super) static ROWS: [Row; 39] = [
+pub(super) static ROWS: [Row; 41] = [
     row(Feature::Voicemail, "voicemail", Takes::Nothing, ["*97", "*97", "*97", "*97"]),
     row(Feature::MailboxLogin, "mailbox_login", Takes::OptionalExtension, ["*98", "*98", "*98", "*898"]),
     row(Feature::LeaveVoicemail, "leave_voicemail", Takes::Extension, ["*99", "*", "*99", "*4"]),
@@ -238,4 +240,6 @@ pub(super) static ROWS: [Row; 39] = [
     row(Feature::BlockLastCaller, "block_last_caller", Takes::Nothing, ["*60", "*32", "*60", "*860"]),
     row(Feature::CallerId, "caller_id", Takes::Keyed(2), ["*65", "*65", "*65", "*65"]),
     row(Feature::AccountCode, "account_code", Takes::Keyed(ACCOUNT_CODE_MAX), ["*63", "*63", "*63", "**"]),
+    row(Feature::PhoneTest, "phone_test", Takes::Nothing, ["*8378"; 4]),
+    row(Feature::AttendedTransfer, "attended_transfer", Takes::Number, [""; 4]),
 ];

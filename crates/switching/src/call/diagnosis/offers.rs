@@ -52,7 +52,7 @@ pub(super) fn of_answer(leg: &Leg) -> Option<MediaFault> {
     if leg.is_answered_without_srtp() && answer.audio().is_some() {
         return Some(MediaFault::new(FaultFinding::SrtpNotAnswered, 0, 0));
     }
-    let has_no_codec = leg.is_answered_without_offered_codec();
+    let has_no_codec = leg.is_useless_answer(leg.media.remote.current().as_ref());
     has_no_codec.then(|| MediaFault::new(FaultFinding::CodecsNotAnswered, 0, 0).with_text(&offered()))
 }
 

@@ -145,6 +145,14 @@ impl OfferAnswer {
         if leg.is_trunk() && (path.is_guess || !leg.refresh.needs_path()) {
             return leg.path.keep_spare(path);
         }
+        // The phone has a new connection or NAT mapping, and needs no target refresh.
+        if leg.refresh.is_done() && leg.dialog.is_confirmed() && !leg.is_teams() && !path.is_guess {
+            leg.path.add(path);
+            if legs.is_answered() {
+                legs.request(Due::Checkpoint(None));
+            }
+            return;
+        }
         // Teams does not register, so the new path is that of another phone of its extension.
         if leg.is_teams() || !leg.refresh.needs_path() || !leg.path.add(path) {
             return;
@@ -386,6 +394,7 @@ impl Call {
             leg.refresh.schedule(now.steady_ms);
             return self.legs.send_ack(id, None);
         }
+        let answer = answer.filter(|answer| !leg.is_useless_answer(Some(answer)));
         leg.media.remote.receive(answer.clone());
         leg.media.local.fall_back_on(None);
         leg.store_negotiated_codec();

@@ -26,6 +26,8 @@ pub(in crate::call) enum AnswerConfirmation {
 
 /// How long the callee has to confirm.
 const CONFIRM_TIMEOUT_MS: u64 = 20_000;
+/// The same once the ring time is over: the prompt and a key. A mobile's mailbox would keep the caller waiting for nobody.
+const LATE_CONFIRM_TIMEOUT_MS: u64 = 10_000;
 /// The audio source name of the caller's recorded name in media plans.
 pub const CALLER_NAME_SOURCE: &str = "the caller's name";
 /// The clip ID of the confirmation prompt, which nothing else uses.
@@ -168,10 +170,16 @@ impl Call {
         self.checkpoint_progress();
     }
 
-    /// Stops the targets that ring. A callee who has answered keeps the time to confirm.
+    /// Stops the targets that ring. A callee who has just answered can still confirm.
     pub(in crate::call) fn on_ring_timeout(&mut self, now: Now) {
         if !self.flow.is_running() && self.dialling.wait_for_early_media(&mut self.legs, now) {
             return;
+        }
+        let is_awaited = !self.dialling.is_originating() && !self.transfers.has_consulted();
+        for leg in self.legs.callees.iter_mut().filter(|_| is_awaited) {
+            if let AnswerConfirmation::PendingUntil(until_ms) = &mut leg.confirmation {
+                *until_ms = until_ms.saturating_sub(CONFIRM_TIMEOUT_MS - LATE_CONFIRM_TIMEOUT_MS);
+            }
         }
         let deadlines = self.legs.callees.iter().filter_map(Leg::confirmation_deadline_ms);
         let Some(until_ms) = deadlines.max().filter(|until_ms| *until_ms > now.steady_ms) else {

@@ -1,5 +1,6 @@
-//! Recognises the in-call DTMF codes `*1`, `*2` and `*40`. The other party may be an IVR, so a code counts only as a
-//! whole sequence: it follows a pause, and towards an outside party a pause follows it.
+//! Recognises the in-call DTMF codes: `*1`, `*2`, `*40` and the tenant's code for an attended transfer. The other
+//! party may be an IVR, so a code counts only as a whole sequence: it follows a pause, and towards an outside party a
+//! pause follows it.
 //!
 //! Digits are withheld from the other party while they may become a code. Once they cannot, it gets them in order.
 
@@ -27,7 +28,10 @@ const EXTERNAL_DIGITS_MIN: usize = 6;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum InCallCode {
     /// Transfers the other party to this number.
-    Transfer(String),
+    Transfer {
+        number: String,
+        is_attended: bool,
+    },
     ToggleRecording,
     Handover,
 }
@@ -41,9 +45,21 @@ pub(in crate::call) struct DtmfCollector {
     due_ms: Option<u64>,
     /// The whole sequence while the other party has none of it, and otherwise empty.
     withheld: String,
+    /// Empty if the tenant has none.
+    attended_code: String,
 }
 
 impl DtmfCollector {
+    pub(super) fn set_attended_code(&mut self, code: &str) {
+        code.clone_into(&mut self.attended_code);
+    }
+
+    /// The keys that follow a code of a transfer, and whether that is an attended one.
+    fn after_transfer_code<'k>(&self, keys: &'k str) -> Option<(&'k str, bool)> {
+        let attended = keys.strip_prefix(&self.attended_code).filter(|_| !self.attended_code.is_empty());
+        attended.map(|rest| (rest, true)).or_else(|| Some((keys.strip_prefix(TRANSFER_CODE)?, false)))
+    }
+
     /// Returns the digits to send to the other party. It has `key` already if that `is_relayed`.
     pub(super) fn push_digit(
         &mut self,
@@ -85,15 +101,19 @@ impl DtmfCollector {
             return None;
         }
         // A user may have to look up the number for a transfer.
-        let wait_ms =
-            if self.withheld.starts_with(TRANSFER_CODE) { INTER_DIGIT_TIMEOUT_MS } else { WITHHOLD_MS };
+        let wait_ms = if self.after_transfer_code(&self.withheld).is_some() {
+            INTER_DIGIT_TIMEOUT_MS
+        } else {
+            WITHHOLD_MS
+        };
         Some(self.last_ms.saturating_add(wait_ms))
     }
 
     fn may_become_code(&self) -> bool {
-        let number = self.sequence.strip_prefix(TRANSFER_CODE);
+        let number = self.after_transfer_code(&self.sequence).map(|(number, _)| number);
         self.due_ms.is_some()
             || HANDOVER_CODE.starts_with(self.sequence.as_str())
+            || self.attended_code.starts_with(self.sequence.as_str())
             || number.is_some_and(is_transfer_number)
     }
 
@@ -115,9 +135,10 @@ impl DtmfCollector {
             RECORDING_CODE => Some(InCallCode::ToggleRecording),
             HANDOVER_CODE => Some(InCallCode::Handover),
             sequence if sequence.len() < SEQUENCE_MAX => {
-                let number = sequence.strip_prefix(TRANSFER_CODE)?.strip_suffix('#')?;
+                let (number, is_attended) = self.after_transfer_code(sequence)?;
+                let number = number.strip_suffix('#')?;
                 let is_number = !number.is_empty() && is_transfer_number(number);
-                is_number.then(|| InCallCode::Transfer(number.to_owned()))
+                is_number.then(|| InCallCode::Transfer { number: number.to_owned(), is_attended })
             }
             _ => None,
         }
@@ -135,11 +156,16 @@ fn is_transfer_number(keys: &str) -> bool {
 mod tests {
     use super::*;
 
+    fn transfer(number: &str, is_attended: bool) -> InCallCode {
+        InCallCode::Transfer { number: number.into(), is_attended }
+    }
+
     /// The codes in keys that are pressed 300 ms apart, and the digits that the other party gets. A space is a pause of
     /// 3 s.
     fn press(keys: &str, is_peer_outside: bool) -> (Vec<InCallCode>, String) {
         let (mut collector, mut now_ms) = (DtmfCollector::default(), 0);
         let (mut codes, mut passed) = (Vec::new(), String::new());
+        collector.set_attended_code("*77");
         for key in keys.chars().chain([' ', ' ']) {
             now_ms += if key == ' ' { 3_000 } else { 300 };
             passed.extend(collector.take_expired(now_ms));
@@ -154,15 +180,18 @@ mod tests {
 
     #[test]
     fn an_account_code_can_follow_the_number_of_a_transfer() {
-        let transfer = InCallCode::Transfer("960000*6347".into());
-        assert_eq!(press("*2960000*6347#", true), (vec![transfer], String::new()));
+        assert_eq!(press("*2960000*6347#", true), (vec![transfer("960000*6347", false)], String::new()));
+    }
+
+    #[test]
+    fn the_code_of_an_attended_transfer_takes_a_number_too() {
+        assert_eq!(press("*77103# *7 *78#", true), (vec![transfer("103", true)], "*7*78#".to_owned()));
     }
 
     #[test]
     fn a_code_on_its_own_counts_with_any_peer_and_does_not_reach_it() {
         for is_peer_outside in [false, true] {
-            let codes =
-                vec![InCallCode::ToggleRecording, InCallCode::Transfer("103".into()), InCallCode::Handover];
+            let codes = vec![InCallCode::ToggleRecording, transfer("103", false), InCallCode::Handover];
             assert_eq!(press("4711# *1 *2 103# *40", is_peer_outside), (codes, "4711#".to_owned()));
         }
     }

@@ -9,11 +9,13 @@ use tandem_media::plan::{EndId, ListenMode, MediaPlan, ProcessorPlan};
 use tandem_state::bounds::truncate_party;
 use tandem_state::config::{Recording, StoredAudio};
 use tandem_state::event::RecordingEventKind;
-use tandem_state::{LegId, Party};
+use tandem_state::{LegDirection, LegId, Party};
 
 use self::recorder::NewPart;
 pub(in crate::call) use self::recorder::Recorder;
+use crate::call::features::transfer::Transfers;
 use crate::call::flow::FlowRunner;
+use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
 use crate::call::media::plan::MediaPlanner;
 use crate::call::{Effect, Phase};
@@ -29,21 +31,28 @@ impl MediaPlanner<'_> {
 
     /// Adds the recorder and a pending announcement to the plan of a two-party call.
     pub(in crate::call) fn add_recording_to(&self, plan: &mut MediaPlan, peer: LegId) {
-        let ends = self.legs.channels(peer).map(|id| self.legs.find_leg(id).map(|leg| leg.media.end));
+        let ends =
+            self.recorder.channels(self.legs, peer).map(|id| self.legs.find_leg(id).map(|leg| leg.media.end));
         if let (Some((recording, _)), [Some(left), Some(right)]) = (self.recorder.part(), ends) {
             plan.processors.push(ProcessorPlan::CallRecorder { of: [left, right], recording });
         }
         let announcement =
             self.recorder.announcement().and_then(|(id, clip)| Some((self.legs.find_leg(id)?, clip)));
         if let Some((leg, clip)) = announcement.filter(|(leg, _)| leg.dialog.is_confirmed()) {
+            // The other party would talk unheard.
+            let other = ends
+                .into_iter()
+                .flatten()
+                .find(|end| *end != leg.media.end && self.recorder.is_telling_both());
+            other.into_iter().for_each(|end| plan.play_to(end, clip.clone()));
             plan.play_to(leg.media.end, clip);
         }
     }
 }
 
-/// A supervisor who barges in is recorded in the mix that the left party hears. While that party hears music or a
-/// prompt, the left channel has the mix of the right party.
-pub(in crate::call) fn keep_barge_in_recording(plan: &mut MediaPlan) {
+/// A supervisor who barges in is recorded in the mix that the left party hears. If that party is the `agent`, or hears
+/// music or a prompt, the left channel has the mix of the right party.
+pub(in crate::call) fn keep_barge_in_recording(plan: &mut MediaPlan, agent: Option<EndId>) {
     let listener = |processor: &ProcessorPlan| match processor {
         ProcessorPlan::Participant { end, hears: ListenMode::All, .. } => Some(*end),
         _ => None,
@@ -51,7 +60,7 @@ pub(in crate::call) fn keep_barge_in_recording(plan: &mut MediaPlan) {
     let listeners: Vec<EndId> = plan.processors.iter().filter_map(listener).collect();
     for processor in &mut plan.processors {
         if let ProcessorPlan::CallRecorder { of: [left, right], .. } = processor
-            && listeners == [*right]
+            && (listeners == [*right] || (agent == Some(*left) && listeners.contains(right)))
         {
             *left = EndId::CONFERENCE;
         }
@@ -67,8 +76,9 @@ impl Legs {
         if own != from && is_peer_first { [peer, self.caller.id] } else { [self.caller.id, peer] }
     }
 
-    fn party_numbers(&self, peer: LegId) -> [&str; 2] {
-        [self.caller.id, peer].map(|id| self.find_leg(id).map_or("", |leg| leg.party.number.as_str()))
+    fn party_numbers(&self, own: Option<LegId>, peer: LegId) -> [&str; 2] {
+        [own.unwrap_or(self.caller.id), peer]
+            .map(|id| self.find_leg(id).map_or("", |leg| leg.party.number.as_str()))
     }
 }
 
@@ -101,15 +111,31 @@ impl Recorder {
         }
     }
 
+    fn channels(&self, legs: &Legs, peer: LegId) -> [LegId; 2] {
+        self.transferor().map_or_else(|| legs.channels(peer), |own| [own, peer])
+    }
+
     /// Begins and ends parts to match the call's current parties.
-    pub(in crate::call) fn update(&mut self, legs: &mut Legs, flow: &FlowRunner, now: Now) {
+    pub(in crate::call) fn update(
+        &mut self,
+        legs: &mut Legs,
+        flow: &FlowRunner,
+        transfers: &Transfers,
+        now: Now,
+    ) {
+        let consulting = transfers.consulting_legs(legs);
+        self.follow_transfer(transfers.is_announcing(), consulting.map(|[own, _]| own));
         let peer = match legs.phase {
-            _ if !self.is_enabled() => None,
+            _ if !self.is_enabled() && !self.records_consultation() => None,
             Phase::Bridged { winner, .. } => Some(winner),
-            _ => flow.conference(legs).map(|_| legs.caller.id),
+            _ => {
+                consulting.map(|[_, target]| target).or_else(|| flow.conference(legs).map(|_| legs.caller.id))
+            }
         };
         // The party behind a link changes with a transfer in the other call.
-        if self.is_current(now, peer) && peer.is_none_or(|peer| self.has_parties(legs.party_numbers(peer))) {
+        if self.is_current(now, peer)
+            && peer.is_none_or(|peer| self.has_parties(legs.party_numbers(self.transferor(), peer)))
+        {
             return;
         }
         self.finish_part(legs);
@@ -128,9 +154,19 @@ impl Recorder {
         let party = |id: LegId| legs.find_leg(id).map(|leg| leg.party.to_party()).unwrap_or_default();
         let parties = match conference {
             Some(name) => [legs.caller.party.to_party(), Party { number: String::new(), name }],
-            None => legs.channels(peer).map(party),
+            None => self.channels(legs, peer).map(party),
         };
-        self.set_parties(legs.party_numbers(peer));
+        self.set_parties(legs.party_numbers(self.transferor(), peer));
+        let is_called = |leg: &&Leg| {
+            let is_outside = leg.is_trunk() && !leg.is_transfer_link() && !leg.may_use_feature_codes();
+            is_outside && leg.direction == LegDirection::Out
+        };
+        // The previous owner has told the party.
+        let is_resumed = legs.has_moved() && number == 0;
+        let both = self.channels(legs, peer).into_iter().filter(|_| flow.conference(legs).is_none());
+        for leg in both.filter_map(|id| legs.find_leg(id)).filter(is_called) {
+            self.tell_called_party(leg.id, is_resumed);
+        }
         let metadata = StoredAudio::Call(Recording {
             id: Recording::id_of(now.cluster, legs.info.id, legs.info.epoch, number),
             call: legs.info.id,

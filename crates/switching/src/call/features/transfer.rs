@@ -1,10 +1,11 @@
-//! Blind, attended and semi-attended transfer, by REFER (RFC 3515, RFC 5589) or by the DTMF code `*2`. Tandem handles
+//! Blind, attended and semi-attended transfer, by REFER (RFC 3515, RFC 5589) or by a DTMF code. Tandem handles
 //! the REFER itself and never forwards it.
 //!
 //! The transferee becomes the caller and hears ringback. The transferor stays until the target answers, and is
 //! reconnected if the transfer fails. A transferor that has hung up by then is recalled.
 
 mod by_api;
+mod by_keys;
 mod resume;
 
 use tandem_callflow::Event;
@@ -25,6 +26,7 @@ use crate::call::legs::{Due, Legs};
 use crate::call::{Call, Consultation, Creation, Phase, ResolveRequest};
 use crate::machine::Now;
 use crate::refusal;
+use by_keys::Announcing;
 
 /// A transfer in progress.
 #[derive(Debug, Clone)]
@@ -54,6 +56,8 @@ struct Transfer {
     payer: Option<Party>,
     /// The call flow that the transferee has left, and returns to if the transfer fails.
     origin: Option<Box<FlowPosition>>,
+    /// Attended transfer by keys: the transferor stays, to talk to the target first.
+    announcing: Option<Announcing>,
 }
 
 impl Transfer {
@@ -71,6 +75,7 @@ impl Transfer {
             fallback: None,
             payer: None,
             origin: None,
+            announcing: None,
         }
     }
 
@@ -94,6 +99,10 @@ pub(in crate::call) struct Transfers {
     current: Option<Transfer>,
     /// The leg of the last REFER, and until when its BYE is the phone's own reaction to the 202 or to a NOTIFY.
     referrer: Option<(LegId, u64)>,
+    /// The extension that has left the caller in a call flow or ring group. It is recalled if that drops the caller.
+    left_by: Option<Party>,
+    /// The tenant's DTMF code for an attended transfer, or empty.
+    attended_code: String,
 }
 
 /// No user learns that a transfer has failed, and then hangs up, within this time.
@@ -231,7 +240,7 @@ impl Transfers {
     /// Adds the transfer that has just begun to the timeline.
     fn note_start(&self, legs: &mut Legs, now: Now, to: &str) {
         let Some(transfer) = &self.current else { return };
-        let kind = if transfer.replaces.is_some() { "attended" } else { "blind" };
+        let kind = if transfer.replaces.is_some() || self.is_announcing() { "attended" } else { "blind" };
         let decision = Decision::by(DecisionKind::Transfer, &transfer.transferor.number);
         legs.note(now, decision.with_target(to).with_result(kind));
     }
@@ -295,8 +304,14 @@ impl Transfers {
         else {
             return Some(AfterFailure::End);
         };
-        self.current = Some(Transfer { replaces: None, is_recall: true, ..transfer });
+        self.current = Some(Transfer { replaces: None, is_recall: true, announcing: None, ..transfer });
         Some(AfterFailure::Dial(Box::new(position)))
+    }
+
+    /// Takes up the transfer that has brought the caller into its call flow, so that it can fail after all.
+    pub(in crate::call) fn reopen(&mut self) -> bool {
+        self.current = self.left_by.take().map(|by| Transfer::by(LegId(0), by));
+        self.is_active()
     }
 
     /// Sends the final NOTIFY and hangs up the transferor. Returns false if no transfer is in progress.
@@ -363,7 +378,10 @@ impl Call {
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
         let is_peer_outside = peer.is_some_and(|peer| peer.is_trunk() || peer.is_link());
         let digits = match self.legs.leg_mut(id).filter(|leg| leg.may_use_feature_codes()) {
-            Some(leg) => leg.dtmf.push_digit(now.steady_ms, digit, is_peer_outside, is_relayed),
+            Some(leg) => {
+                leg.dtmf.set_attended_code(&self.transfers.attended_code);
+                leg.dtmf.push_digit(now.steady_ms, digit, is_peer_outside, is_relayed)
+            }
             None if is_relayed => return,
             None => digit.to_string(),
         };
@@ -389,10 +407,12 @@ impl Call {
                 _ if !is_bridged => {}
                 InCallCode::ToggleRecording => self.recorder.toggle(&mut self.legs, id),
                 InCallCode::Handover => self.on_handover_code(now, id),
-                InCallCode::Transfer(number) => {
+                InCallCode::Transfer { number, is_attended } => {
                     if let Some(position) = FlowPosition::transfer(&number).filter(|_| !self.is_unsettled()) {
+                        let can_talk = self.legs.find_leg(id).is_some_and(Leg::has_own_codec);
+                        let announcing = (is_attended && can_talk).then_some(Announcing::Ringing);
                         self.transfers.current =
-                            Some(Transfer { is_dialled: true, ..Transfer::by(id, party) });
+                            Some(Transfer { is_dialled: true, announcing, ..Transfer::by(id, party) });
                         self.start_transfer(now, id, position);
                     }
                 }
@@ -425,8 +445,12 @@ impl Call {
         self.run_step(now, Event::Started);
     }
 
-    /// Completes a transfer whose target has forwarded the caller to voicemail.
+    /// Completes a transfer whose target has forwarded the caller to voicemail. A transferor who wants to talk to the
+    /// target gets the caller back.
     pub(in crate::call) fn complete_transfer_at_voicemail(&mut self, now: Now) {
+        if self.transfers.is_announcing() {
+            return self.on_transfer_failed(now, Cause::NoAnswer);
+        }
         let position = self.flow.position().filter(|_| self.transfers.is_active());
         let Some(target) = position.and_then(|position| position.forwarder().and(position.payer.clone()))
         else {
@@ -439,6 +463,14 @@ impl Call {
 
     /// Completes the transfer in progress, if there is one.
     pub(in crate::call) fn complete_transfer(&mut self, now: Now) {
+        let is_own = |one: &&Transfer| !one.is_recall && one.payer.is_none() && one.origin.is_none();
+        let by = self
+            .transfers
+            .current
+            .as_ref()
+            .map(|one| Some(one).filter(is_own).map(|one| one.transferor.clone()));
+        let left_by = by.unwrap_or_else(|| self.transfers.left_by.take());
+        self.transfers.left_by = left_by.filter(|_| self.flow.is_running());
         if !self.transfers.succeed(&mut self.legs, &mut self.attempts, now) {
             return;
         }
@@ -482,10 +514,10 @@ impl Call {
                 let domain = self.flow.stop().unwrap_or_default();
                 self.transfer_to_flow(now, *position, domain);
             }
-            Some(AfterFailure::End) => {
-                self.flow.stop();
-                self.finish(now, cause);
-            }
+            Some(AfterFailure::End) => match FlowPosition::failure_announcement() {
+                Some(announcement) => self.restart_flow_at(now, announcement),
+                None => self.finish(now, cause),
+            },
         }
     }
 }

@@ -6,6 +6,9 @@ impl FlowRunner {
     /// Performs the flow's own part of an action.
     pub(super) fn perform(&mut self, legs: &mut Legs, now: Now, action: Action) -> Option<FlowOutput> {
         let running = self.running.as_mut()?;
+        // These serve the caller without a prompt.
+        running.is_failure_untold &=
+            !matches!(action, Action::JoinConference { .. } | Action::Fax(_) | Action::Stream(_));
         match action {
             Action::Play(prompts) => {
                 running.wake_ms = None;
@@ -67,6 +70,7 @@ impl FlowRunner {
             Action::RequestTurn(wanted) => {
                 // A group in which nobody is logged in ends without any dial.
                 running.cause.get_or_insert(Cause::NotRegistered);
+                running.is_failure_untold = true;
                 self.awaits_fact = true;
                 legs.emit(Request::RingTurn(wanted));
             }
@@ -81,6 +85,11 @@ impl FlowRunner {
                 running.overflows.note_queue(&queue, &outcome);
             }
             Action::StopRinging => legs.end_ring_time(now.steady_ms),
+            // Targets that are being resolved would ring for the next step.
+            Action::CancelDial => {
+                let rings = self.resolving == 0 && legs.callees.iter().any(Leg::is_open_attempt);
+                return rings.then_some(FlowOutput::CancelDial);
+            }
             Action::ChangeSetting(setting) => {
                 legs.emit(Request::ChangeSetting { setting, extension: legs.caller_extension() })
             }
@@ -130,13 +139,19 @@ impl FlowRunner {
                 running.pending_dial = None;
                 running.confirming.clear();
                 legs.caller.withdraw_t38();
+                if running.position.test_stage() == Some(TestStage::Move) {
+                    legs.emit(Effect::MoveElsewhere);
+                }
             }
             // These have already been turned into other actions.
             Action::PrepareWebhook(..)
             | Action::Say(_)
             | Action::PrepareSpeech(_)
             | Action::SetVariable(..) => {}
-            Action::End(_) => return Some(FlowOutput::End(running.cause)),
+            Action::End(outcome) => {
+                running.is_failure_untold |= running.position.is_at_queue() && outcome != "called_back";
+                return Some(FlowOutput::End(running.cause));
+            }
         }
         None
     }

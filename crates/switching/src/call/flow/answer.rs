@@ -5,7 +5,6 @@ use tandem_media::plan::Link;
 
 use super::*;
 use crate::call::leg::Origin;
-use crate::call::legs::Due;
 use crate::call::media::SdpText;
 use crate::call::media::plan::MediaPlanner;
 use crate::call::signalling::dial::Dialling;
@@ -63,6 +62,8 @@ impl MediaPlanner<'_> {
         let is_silent = participant.is_none() && wired.is_none();
         let player = (clip.is_some() || is_silent).then_some(ProcessorPlan::Player { to, clip });
         let player = running.position.test_side().map(|side| side.tone(to)).or(player);
+        let is_echo = running.clip.is_none() && running.position.test_stage() == Some(TestStage::Echo);
+        let player = is_echo.then_some(ProcessorPlan::Transcoder { from: to, to }).or(player);
         let recorder = running.recording.map(|recording| ProcessorPlan::Recorder { of: to, recording });
         let (confirming, confirmation_processors) = self.confirmation_plans();
         let processors = player
@@ -79,17 +80,24 @@ impl MediaPlanner<'_> {
         // The receiver of a long page is silent; a fax has timers of its own (ITU-T T.30).
         let detect_media_timeout = !self.legs.caller.holds() && !is_wired;
         let mut plan = MediaPlan { ends, processors, detect_media_timeout, ..MediaPlan::default() };
-        if let Some(callee) = self.flow.early_callee(self.legs, self.dialling) {
-            self.add_early_media(&mut plan, callee, running.clip.clone());
+        if !self.add_consultation(&mut plan)
+            && let Some(callee) = self.flow.early_callee(self.legs, self.dialling)
+        {
+            self.add_early_media(&mut plan, [&self.legs.caller, callee], running.clip.clone());
         }
         Some(plan)
     }
 
-    /// Lets an answered caller hear a callee's early media in place of the ringback, and talk to it.
-    fn add_early_media(&self, plan: &mut MediaPlan, callee: &Leg, ringback: Option<Clip>) {
-        let (near, far) = (self.legs.caller.media.end, callee.media.end);
+    /// Lets an answered party hear a callee's early media in place of the ringback, and talk to it.
+    pub(in crate::call) fn add_early_media(
+        &self,
+        plan: &mut MediaPlan,
+        [own, callee]: [&Leg; 2],
+        ringback: Option<Clip>,
+    ) {
+        let (near, far) = (own.media.end, callee.media.end);
         plan.ends.push(EndPlan { payloads: callee.payloads(), ..callee.end_plan() });
-        if self.legs.caller.has_own_codec() && callee.has_own_codec() {
+        if own.has_own_codec() && callee.has_own_codec() {
             let resumes = callee.invite.wants_local_ringback();
             plan.play(ProcessorPlan::Filler { from: far, to: near, clip: ringback, resumes });
             plan.processors.push(ProcessorPlan::Transcoder { from: near, to: far });
@@ -138,7 +146,7 @@ impl Call {
     /// Handles the caller's ACK to a local 2xx. With a delayed offer, the ACK carries the SDP answer.
     pub(in crate::call) fn on_local_answer_acked(&mut self, now: Now, answer: Option<SdpText>) {
         if !self.legs.caller.media.remote.is_known() {
-            if answer.is_none() {
+            if self.legs.caller.is_useless_answer(answer.as_ref()) {
                 return self.finish(now, Cause::MediaNotAcceptable);
             }
             self.legs.caller.media.remote.receive(answer);
@@ -168,6 +176,7 @@ impl Call {
         let (accepts_t38, is_faxing) = (self.flow.accepts_t38(), self.flow.is_faxing());
         let Some(leg) = self.legs.leg_mut(id) else { return };
         let preference = if is_faxing { Preference::Narrowband } else { leg.band() };
+        let has_held = leg.holds();
         if leg.acks.is_required() || leg.refresh.is_sent() {
             return self.legs.respond_without_body(id, key, request, 491, None);
         }
@@ -191,5 +200,9 @@ impl Call {
         let note = self.legs.update_hold();
         self.set_media();
         self.checkpoint(note);
+        let is_tested = self.flow.position().and_then(FlowPosition::test_stage) == Some(TestStage::Hold);
+        if is_tested && has_held && !self.legs.caller.holds() {
+            TestStage::RESUMED.chars().for_each(|key| self.run_step(now, Event::Digit(key)));
+        }
     }
 }

@@ -8,17 +8,12 @@ use super::position::FlowPosition;
 use crate::call::Phase;
 use crate::call::legs::Legs;
 
-/// A survey that is due if these two parties are still the ones who talk.
+/// A survey that is due if this agent hangs up. An attended transfer may have changed the caller.
 #[derive(Debug, Clone)]
 pub(super) struct Survey {
     question: Prompt,
     queue: String,
-    /// The caller, and the agent.
-    parties: [String; 2],
-}
-
-fn parties(legs: &Legs) -> Option<[String; 2]> {
-    Some([&legs.caller, legs.winner()?].map(|leg| leg.party.number.clone()))
+    agent: String,
 }
 
 impl Survey {
@@ -26,7 +21,7 @@ impl Survey {
         Some(Box::new(Survey {
             question: question?.clone(),
             queue: queue.to_owned(),
-            parties: parties(legs)?,
+            agent: legs.winner()?.party.number.clone(),
         }))
     }
 }
@@ -43,8 +38,10 @@ impl FlowRunner {
         self.survey = queued.filter(|one| matches!(one.stage, QueueStage::Served(..))).and_then(|one| {
             let (mut survey, draft) =
                 (Survey::new(legs, &one.queue, one.survey.as_ref())?, one.draft.as_ref()?);
-            let caller = survey.parties.iter().position(|number| *number == draft.caller)?;
-            survey.parties.swap(0, caller);
+            legs.bridged_legs().find(|leg| leg.party.number == draft.caller)?;
+            if survey.agent == draft.caller {
+                survey.agent.clone_from(&legs.caller.party.number);
+            }
             Some(survey)
         });
     }
@@ -59,7 +56,7 @@ impl FlowRunner {
         let due = self.survey.take().filter(|_| !legs.is_held())?;
         let (agent, peer) =
             (legs.bridged_legs().find(|leg| leg.id == id)?, legs.bridged_legs().find(|leg| leg.id != id)?);
-        let (is_due, peer) = ([&peer.party.number, &agent.party.number] == due.parties.each_ref(), peer.id);
+        let (is_due, peer) = (agent.party.number == due.agent, peer.id);
         let position = FlowPosition::survey(due.question.name()).filter(|_| is_due)?;
         let Phase::Bridged { winner, .. } = &mut legs.phase else { return None };
         *winner = id;

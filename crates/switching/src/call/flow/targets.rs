@@ -13,7 +13,7 @@ use super::position::FlowPosition;
 use crate::call::attempts::Attempts;
 use crate::call::features::transfer::Transfers;
 use crate::call::flow::FlowRunner;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::{Feature, Leg, Stage};
 use crate::call::legs::Legs;
 use crate::call::setup::{SetupTarget, callee_leg};
 use crate::call::{Call, Effect, Phase};
@@ -30,6 +30,8 @@ pub struct ResolveRequest {
     pub from: Party,
     /// The original caller, if `from` forwards or transfers that caller.
     pub original_caller: Option<Party>,
+    /// The party that has made the call's last transfer, or empty.
+    pub transferor: String,
     /// The caller withholds the caller ID.
     pub is_private: bool,
     /// The numbers, as `from` would dial them.
@@ -175,13 +177,17 @@ impl FlowRunner {
         let running = self.running.as_deref();
         let ringing = legs.callees.iter().filter(|leg| leg.is_open_attempt());
         // A user's transfer is no loop, so from then on the call may go back to where it came from.
-        let is_transferred =
-            legs.timeline.entries().iter().any(|one| one.decision.kind == DecisionKind::Transfer);
+        let transfer =
+            legs.timeline.entries().iter().rfind(|one| one.decision.kind == DecisionKind::Transfer);
+        let is_transferred = transfer.is_some();
+        // The maker of a consultation call has left it to the transferee.
+        let consulter = Some(&legs.info.from.number).filter(|_| legs.caller.is_transfer_link());
         let is_brought =
             legs.caller.is_trunk() && legs.caller.direction == LegDirection::In && !is_transferred;
         ResolveRequest {
             to,
             ends,
+            transferor: transfer.map(|one| &one.decision.party).or(consulter).cloned().unwrap_or_default(),
             own_calls: std::iter::once(legs.info.id).chain(self.consultation).collect(),
             is_private: legs.caller.party.is_private(),
             calling_extension: legs.caller_extension().filter(|_| !legs.caller.is_over()),
@@ -388,6 +394,9 @@ impl Call {
                 if is_confirmed || running.needs_confirmation || self.dialling.is_originating() {
                     leg.require_confirmation();
                 }
+                if self.transfers.is_announcing() {
+                    leg.route.add(Feature::OwnCodecs);
+                }
                 self.legs.callees.push(leg);
             }
             let attempt =
@@ -411,6 +420,13 @@ impl Call {
         if !self.flow.running.as_mut().is_some_and(|running| running.count_jump(now)) {
             return self.finish(now, Cause::Unreachable);
         }
+        // A transferor who has waited for a person keeps the caller.
+        let has_waited = self.flow.running.as_ref().is_some_and(|running| running.cause.is_some());
+        if self.transfers.is_announcing() && has_waited && !position.rings_in_turn() {
+            self.transfers.release_callees(&mut self.legs, &mut self.attempts, now, None, Cause::NoAnswer);
+            self.attempts.end_unanswered(now, Cause::NoAnswer);
+            return self.on_transfer_failed(now, Cause::NoAnswer);
+        }
         let payer = forwarded_by.or_else(|| self.flow.payer(&self.legs, &self.attempts, &self.transfers));
         let payer = position.payer_after_jump(&to, payer);
         let position = position.paid_by(payer.as_ref());
@@ -425,7 +441,9 @@ impl Call {
         self.attempts.end_unanswered(now, Cause::AnsweredElsewhere);
         let was_answered = self.legs.caller.dialog.is_confirmed();
         // Call forwarding first rings phones, which have attempts of their own, and a transfer may still fail.
-        let only_rings = was_answered && position.forwarder().is_some();
+        let only_rings = was_answered
+            && (position.forwarder().is_some()
+                || (self.transfers.is_announcing() && position.rings_in_turn()));
         if !only_rings {
             self.transfers.end_transferor_attempts(&self.legs, &mut self.attempts, now);
             self.attempts.begin_flow(&self.legs, now, to);
@@ -473,9 +491,8 @@ impl Call {
         self.attempts.end_unanswered(now, cause);
         // A queue must see its caller leave, who may come back to it.
         self.flow.is_between_legs = self.flow.position().is_some_and(|position| !position.is_at_queue());
-        let is_forwarding =
-            self.flow.running.as_ref().is_some_and(|running| running.position.forwarder().is_some());
-        if self.transfers.is_active() && !is_forwarding {
+        let rings_on = self.flow.position().is_some_and(FlowPosition::rings_in_turn);
+        if self.transfers.is_active() && (!rings_on || self.transfers.has_consulted()) {
             return self.on_transfer_failed(now, cause);
         }
         match *self.legs.caller.dialog.stage() {
@@ -487,6 +504,7 @@ impl Call {
         }
         if let Some(running) = &mut self.flow.running {
             running.clip = running.clip.take().filter(|_| !running.plays_ringback);
+            running.is_failure_untold = true;
             // The cause chooses a mailbox's greeting, and that of its reception says nothing about its owner.
             if running.position.mailbox_owner().is_none() {
                 running.cause = Some(cause);

@@ -1,6 +1,8 @@
 //! Tandem's side of a leg's offers and answers. A peer ignores an SDP whose `o=` version it has seen, so each version
 //! is given to one description only (RFC 3264 section 8).
 
+use std::cell::Cell;
+
 use tandem_sip::sdp::Sdp;
 
 use crate::call::media::SdpText;
@@ -17,13 +19,22 @@ pub(in crate::call) struct OwnSdp {
     version: u64,
     /// An offer with `version` was withdrawn.
     is_withdrawn: bool,
+    /// No message has had `version` yet, so another description can take it. Versions must rise by one.
+    is_unsent: Cell<bool>,
 }
 
 impl OwnSdp {
     /// A session in this call epoch. `current` is what a previous owner has sent.
     pub(in crate::call) fn new(session_id: u64, epoch: u64, current: Option<SdpText>) -> OwnSdp {
         let version = epoch.saturating_mul(VERSION_BLOCK);
-        OwnSdp { current, before_offer: None, session_id, version, is_withdrawn: false }
+        OwnSdp {
+            current,
+            before_offer: None,
+            session_id,
+            version,
+            is_withdrawn: false,
+            is_unsent: Cell::new(false),
+        }
     }
 
     pub(in crate::call) fn use_epoch(&mut self, epoch: u64) {
@@ -86,7 +97,13 @@ impl OwnSdp {
 
     /// Makes the next SDP a new one to the peer, even if it says the same.
     pub(in crate::call) fn skip_version(&mut self) {
-        (self.version, self.is_withdrawn) = (self.version + 1, false);
+        self.version += u64::from(!self.is_unsent.replace(true));
+        self.is_withdrawn = false;
+    }
+
+    /// A message for the peer has got SDP.
+    pub(in crate::call) fn note_sent(&self) {
+        self.is_unsent.set(false);
     }
 
     /// Takes back an offer. The peer may have seen it, so its version is used up.
@@ -128,12 +145,14 @@ mod tests {
     }
 
     #[test]
-    fn the_version_of_a_withdrawn_offer_is_not_given_again() {
+    fn each_version_goes_to_one_description_that_is_sent() {
         let version = |text: &SdpText| text.parsed().unwrap().origin.version;
         let mut own = OwnSdp::new(7, 1, None);
         let agreed = own.issue(at_port(&own, 4_000));
         assert_eq!(own.issue(at_port(&own, 4_000)), agreed);
+        own.issue(at_port(&own, 4_001));
         let refused = own.issue(at_port(&own, 4_002));
+        own.note_sent();
         own.withdraw(Some(agreed.clone()));
         let moved = own.reissue(at_port(&own, 4_004));
         assert_eq!([version(&refused), version(&moved)], [1, 2].map(|more| version(&agreed) + more));

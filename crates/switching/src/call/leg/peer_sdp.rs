@@ -54,9 +54,9 @@ impl PeerSdp {
         self.first_offer.as_ref()?.parsed()
     }
 
-    /// Takes the SDP of a message, if it has one.
+    /// Takes the SDP of a message, if it has one that can be read.
     pub(in crate::call) fn receive(&mut self, sdp: Option<SdpText>) {
-        self.current = sdp.or(self.current.take());
+        self.current = sdp.filter(|sdp| sdp.parsed().is_some()).or(self.current.take());
     }
 
     /// The same for a response to the initial INVITE, which may repeat the first answer even after an UPDATE (RFC 6337

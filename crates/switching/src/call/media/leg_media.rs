@@ -18,7 +18,7 @@ pub(in crate::call) struct LegMedia {
     pub(in crate::call) codec: String,
     /// The codecs that this node can transcode.
     pub(in crate::call) own_codecs: tandem_sip::sdp::own::Codecs,
-    /// The source of the party's RTP, if its signalling does not name that host.
+    /// The source of the party's RTP, if neither its SDP nor the source of its SIP is that host.
     pub(in crate::call) rtp_host: Option<IpAddr>,
     pub(in crate::call) extra_streams: Vec<super::extra_streams::ExtraStream>,
     pub(super) families: super::family::Families,

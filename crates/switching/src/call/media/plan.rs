@@ -6,6 +6,7 @@ use crate::call::features::control::Control;
 use crate::call::features::mobile::Mobility;
 use crate::call::features::recording::{Recorder, keep_barge_in_recording};
 use crate::call::features::streams::Streams;
+use crate::call::features::transfer::Transfers;
 use crate::call::flow::FlowRunner;
 use crate::call::legs::Legs;
 use crate::call::signalling::dial::Dialling;
@@ -96,6 +97,7 @@ pub(in crate::call) struct MediaPlanner<'a> {
     pub(in crate::call) recorder: &'a Recorder,
     pub(in crate::call) streams: &'a Streams,
     pub(in crate::call) monitoring: &'a Option<Monitoring>,
+    pub(in crate::call) transfers: &'a Transfers,
 }
 
 impl Legs {
@@ -250,7 +252,8 @@ impl Call {
         let plan = planner.flow_media_plan().or_else(|| planner.bridge_plan());
         let Some(mut plan) = plan.or_else(|| planner.unanswered_confirmation_plan()) else { return };
         planner.apply_controls(&mut plan);
-        keep_barge_in_recording(&mut plan);
+        let is_agent = |leg: &&Leg| self.monitoring.as_ref().is_some_and(|one| one.agent == leg.party.number);
+        keep_barge_in_recording(&mut plan, self.legs.bridged_legs().find(is_agent).map(|leg| leg.media.end));
         self.node_handover.mute(&mut plan);
         self.legs.emit(Effect::SetMedia(plan));
     }
@@ -258,7 +261,9 @@ impl Call {
 
 impl Call {
     fn planner(&self) -> MediaPlanner<'_> {
-        let Call { legs, flow, dialling, mobility, control, recorder, streams, monitoring, .. } = self;
-        MediaPlanner { legs, flow, dialling, mobility, control, recorder, streams, monitoring }
+        let Call {
+            legs, flow, dialling, mobility, control, recorder, streams, monitoring, transfers, ..
+        } = self;
+        MediaPlanner { legs, flow, dialling, mobility, control, recorder, streams, monitoring, transfers }
     }
 }

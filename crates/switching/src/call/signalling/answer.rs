@@ -94,20 +94,13 @@ impl Legs {
         self.request(Due::Checkpoint(note));
     }
 
-    /// Stores the SDP answer of `id` to a late offer. Returns whether it is missing or has no offered codec, and one of
-    /// the two legs is on a trunk. Such a call would be billed but have no audio.
-    fn leaves_trunk_without_audio(&mut self, id: LegId, peer: LegId, answer: Option<&SdpText>) -> bool {
-        let has_trunk = [id, peer].iter().filter_map(|id| self.find_leg(*id)).any(|leg| leg.is_trunk());
-        let Some(leg) = self.leg_mut(id).filter(|_| has_trunk) else { return false };
-        let Some(answer) = answer else { return true };
-        leg.media.remote.receive(Some(answer.clone()));
-        leg.accepts_no_offered_codec()
-    }
-
     /// Takes the SDP answer in an ACK, if the 2xx had Tandem's own offer and no other leg waits for that answer.
     fn take_answer_to_own_offer(&mut self, id: LegId, ack: &Message) {
         let Some(leg) = self.leg_mut(id).filter(|leg| !leg.media.remote.is_known()) else { return };
         let Some(answer) = super::messages::sdp_body(ack) else { return };
+        if leg.is_useless_answer(Some(&answer)) {
+            return self.request_end(Cause::MediaNotAcceptable);
+        }
         leg.media.remote.receive(Some(answer));
         leg.store_negotiated_codec();
         let note = self.update_hold();
@@ -194,17 +187,10 @@ impl Call {
         if is_offer {
             leg.enable_srtp_if_offered(&settings.secret);
         }
-        if leg.is_answered_without_srtp() || leg.is_answered_without_offered_codec() {
-            if leg.control.is_handover_target {
-                return self.dialling.fail_confirmation(
-                    &mut self.legs,
-                    &mut self.attempts,
-                    now,
-                    id,
-                    Cause::MediaNotAcceptable,
-                );
-            }
-            return self.finish(now, Cause::MediaNotAcceptable);
+        if leg.is_answered_without_srtp() || leg.is_useless_answer(leg.media.remote.current().as_ref()) {
+            // Other phones go on ringing, and a forward or a call flow still applies.
+            let Call { dialling, legs, attempts, .. } = self;
+            return dialling.fail_confirmation(legs, attempts, now, id, Cause::MediaNotAcceptable);
         }
         let confirmation = leg.confirmation;
         if is_offer && leg.route.has(Feature::OwnCodecs) {
@@ -220,6 +206,9 @@ impl Call {
 
     /// Makes this leg the winner, releases the other callees and proposes the answer.
     pub(in crate::call) fn select_winner(&mut self, now: Now, id: LegId) {
+        if self.transfers.begin_consultation(&mut self.legs, &mut self.attempts, now, id) {
+            return self.flow.stop_timer();
+        }
         self.flow.remember_queue(&self.legs, &self.attempts, now, id);
         if self.flow.is_running() {
             self.attempts.adopt_mobile(&mut self.legs, now, id);
@@ -340,8 +329,11 @@ impl Call {
             return self.legs.take_answer_to_own_offer(id, message);
         }
         let answer = super::messages::sdp_body(message);
-        if is_first && self.legs.leaves_trunk_without_audio(id, peer, answer.as_ref()) {
-            self.attempts.undo_answer();
+        if self.legs.find_leg(id).is_some_and(|leg| leg.is_useless_answer(answer.as_ref())) {
+            // The call would be billed, and have no audio.
+            if is_first {
+                self.attempts.undo_answer();
+            }
             return self.legs.request_end(Cause::MediaNotAcceptable);
         }
         self.legs.relay_answer_in_ack(id, peer, answer);

@@ -351,9 +351,11 @@ impl Dialling {
             message.status().map_or(100, |status| if is_screened { status.min(180) } else { status });
         if status > 100 && self.start_ringing(legs, now) {
             let sdp = self.relay_early_media(legs, now, id, message);
-            // A caller without an offer cannot get the early media, and would hear nothing.
-            let is_unheard =
-                !legs.caller.media.remote.is_known() && super::messages::sdp_body(message).is_some();
+            // A caller who cannot get the early media would hear nothing.
+            let is_unheard = super::messages::sdp_body(message).is_some_and(|early| {
+                !legs.caller.media.remote.is_known()
+                    || legs.find_leg(id).is_some_and(|leg| leg.is_useless_answer(Some(&early)))
+            });
             let status = if is_unheard { 180 } else { status };
             legs.send_provisional(now, status, sdp);
         }

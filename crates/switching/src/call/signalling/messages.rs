@@ -11,7 +11,6 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::sdp::crypto;
-use tandem_sip::transport::Transport;
 use tandem_state::{CallEpoch, Cause, LegId};
 
 use super::prack::RELIABLE;
@@ -68,11 +67,8 @@ pub(crate) fn last_cseq(number: u32) -> u32 {
 impl Leg {
     /// Our Contact: the leg ID at the node address that the peer knows.
     pub(in crate::call) fn contact(&self) -> String {
-        let (id, sent_by, transport) = (self.id, self.path.sent_by(), to_sip(self.path.flow().transport));
-        match transport {
-            Transport::Udp => format!("<sip:{id}@{sent_by}>"),
-            other => format!("<sip:{id}@{sent_by};transport={}>", other.uri_name()),
-        }
+        let (sent_by, transport) = (self.path.sent_by(), self.path.flow().transport);
+        crate::endpoint::contact::of_dialog(self.id, sent_by, transport, &self.dialog.remote_target)
     }
 
     fn branch(&self, cseq: u32, suffix: &str) -> String {
@@ -151,8 +147,10 @@ impl Leg {
         let request = more.fold(request, |request, (name, value)| request.header(name.as_str(), value));
         let request = self.with_label(self.with_verification(request));
         match self.trunk().and_then(|line| line.location()) {
-            Some(location) => location.add_to(request, sdp_body.map(crypto::to_wire).as_deref()).build().ok(),
-            None => with_sdp(request, sdp_body).build().ok(),
+            Some(location) => {
+                location.add_to(request, sdp_body.map(|sdp| self.wire_sdp(sdp)).as_deref()).build().ok()
+            }
+            None => self.with_sdp(request, sdp_body).build().ok(),
         }
     }
 
@@ -179,7 +177,8 @@ impl Leg {
             .optional_header(Header::Supported, session.as_ref().map(|_| "timer"))
             .header(Header::UserAgent, PRODUCT);
         let request = match body {
-            Some((kind, text)) => request.body(kind, crypto::to_wire(text).into_owned().into_bytes()),
+            Some(("application/sdp", text)) => self.with_sdp(request, Some(text)),
+            Some((kind, text)) => request.body(kind, text.as_bytes().to_vec()),
             None => request,
         };
         request.build().ok()
@@ -201,7 +200,7 @@ impl Leg {
     /// Builds a PRACK (RFC 3262).
     pub(in crate::call) fn prack(&mut self, acknowledges: &str, answer: Option<&str>) -> Option<Message> {
         let request = self.authorized_request(Method::Prack);
-        with_sdp(request.header(Header::RAck, acknowledges).header(Header::UserAgent, PRODUCT), answer)
+        self.with_sdp(request.header(Header::RAck, acknowledges).header(Header::UserAgent, PRODUCT), answer)
             .build()
             .ok()
     }
@@ -213,7 +212,7 @@ impl Leg {
             .ack(cseq)
             .via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &self.branch(cseq, "a"))
             .header(Header::UserAgent, PRODUCT);
-        with_sdp(request, sdp_body).build().ok()
+        self.with_sdp(request, sdp_body).build().ok()
     }
 
     /// Builds the ACK and BYE for a dialog that a fork of our INVITE created (RFC 3261 section 13.2.2.4). `nth` makes
@@ -278,10 +277,23 @@ impl Leg {
             )
             .header(Header::Server, PRODUCT);
         let response = match sdp_body {
-            Some(text) => response.body("application/sdp", crypto::to_wire(text).into_owned().into_bytes()),
+            Some(text) => response.body("application/sdp", self.wire_sdp(text).into_owned().into_bytes()),
             None => response,
         };
         response.build().ok()
+    }
+
+    /// Our SDP as the peer gets it.
+    fn wire_sdp<'t>(&self, text: &'t str) -> Cow<'t, str> {
+        self.media.local.note_sent();
+        crypto::to_wire(text)
+    }
+
+    fn with_sdp(&self, request: RequestBuilder, sdp_body: Option<&str>) -> RequestBuilder {
+        match sdp_body {
+            Some(text) => request.body("application/sdp", self.wire_sdp(text).into_owned().into_bytes()),
+            None => request,
+        }
     }
 
     /// Applies a target refresh (RFC 3261 section 12.2).
@@ -296,13 +308,6 @@ impl Leg {
         let remote_tag = self.dialog.remote_tag();
         message.call_id() == self.dialog.call_id
             && (remote_tag.is_empty() || message.from().tag() == Some(remote_tag))
-    }
-}
-
-fn with_sdp(request: RequestBuilder, sdp_body: Option<&str>) -> RequestBuilder {
-    match sdp_body {
-        Some(text) => request.body("application/sdp", crypto::to_wire(text).into_owned().into_bytes()),
-        None => request,
     }
 }
 

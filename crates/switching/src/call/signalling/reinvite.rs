@@ -242,8 +242,17 @@ impl OfferAnswer {
     /// Handles the other leg's 2xx. Any change is committed before our response is sent.
     fn on_accepted(&mut self, legs: &mut Legs, now: Now, exchange: Exchange, message: &Message) {
         let offer = super::messages::sdp_body(&exchange.request);
-        let answer = super::messages::sdp_body(message);
+        let mut answer = super::messages::sdp_body(message);
         if let Some(leg) = legs.leg_mut(exchange.to) {
+            // Within a call, a party may end its streams. Without an offer of ours, the SDP is the offer.
+            let is_useless = |sdp: &mut SdpText| match sdp.parsed() {
+                Some(parsed) => offer.is_some() && !parsed.rejects_all() && leg.is_useless_answer(Some(sdp)),
+                None => true,
+            };
+            if answer.take_if(is_useless).is_some() {
+                // The party believes that it has agreed to a change, so it is offered the former session again.
+                leg.refresh.schedule_optional(now.steady_ms);
+            }
             leg.refresh_target(message);
             leg.session.on_2xx(now, message);
             leg.media.remote.receive(answer.clone());

@@ -65,7 +65,7 @@ impl Harness {
             ringing_legs,
         };
         self.proposed.clear();
-        self.call = Call::take_over(self.now(), takeover);
+        (self.call, self.over) = (Call::take_over(self.now(), takeover), false);
         self.collect();
     }
 
@@ -133,6 +133,17 @@ impl Harness {
             });
         }
         self.input(Input::TargetsResolved(resolved));
+    }
+
+    /// `tenant {"announce_recording":true}`: gives the call these settings of its tenant.
+    pub(super) fn follow_tenant(&mut self, settings: &str) {
+        let mut state = crate::fixture::state().at_version(7);
+        let mut tenant = serde_json::to_value(state.tenant(tandem_state::TenantId(1))).unwrap();
+        tenant.as_object_mut().unwrap().append(&mut serde_json::from_str(settings).unwrap());
+        let changes =
+            vec![tandem_state::config::ConfigChange::tenant(serde_json::from_value(tenant).unwrap())];
+        crate::fixture::apply(&mut state, 1_000, tandem_state::Command::Configure { changes });
+        self.call.as_mut().unwrap().follow_tenant(&state);
     }
 
     pub(super) fn pick_up(&mut self, name: &str, words: &Words) {

@@ -134,6 +134,7 @@ impl Harness {
         match words {
             ["start", rest @ ..] => self.start(&owned(rest)),
             ["wait"] => {}
+            ["tenant", settings] => self.follow_tenant(settings),
             ["live"] => self.replica = Some(Replica::new()),
             ["commit"] => self.commit(),
             ["other", rest @ ..] => self.other(rest, line),
@@ -247,6 +248,7 @@ impl Harness {
             ("room", FlowPosition::conference as fn(&str) -> _),
             ("queue", FlowPosition::queue),
             ("supervise", FlowPosition::monitor),
+            ("test", |_| FlowPosition::phone_test()),
         ];
         if let Some(position) =
             constructors.iter().find_map(|(word, constructor)| constructor(words.value(word)?))

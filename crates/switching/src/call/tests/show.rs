@@ -220,6 +220,7 @@ pub(super) fn effect(effect: &Effect) -> String {
         Effect::Fax(fax) => format!("fax {}", fax.sends),
         Effect::CloseMedia => "close media".into(),
         Effect::CloseMediaAfterHandover => "leave media".into(),
+        Effect::MoveElsewhere => "move to another node".into(),
         Effect::EndMonitoring(_) => "end the monitoring".into(),
         Effect::HangUpConsultation(_) => "hang up the consultation call".into(),
         Effect::CountPackets(end) => format!("count the packets of end {}", end.0),

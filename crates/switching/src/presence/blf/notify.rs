@@ -4,7 +4,6 @@ use tandem_sip::build::RequestBuilder;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_sip::transport::Transport;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{EventPackage, Subscription};
 use tandem_state::{Binding, ClusterTime, Flow, State, TenantId};
@@ -112,7 +111,9 @@ pub fn build_notify(
     };
     // A fresh dialog ID of this node makes the branch unique.
     let branch = DialogId::from(ctx.generate_leg_id()).branch(cseq, "");
-    let request = RequestBuilder::new(Method::Notify, &subscription.contact).via(
+    let tandem_sip::dialog::Target { request_uri, routes, .. } =
+        tandem_sip::dialog::Target::of(&subscription.contact, routes);
+    let request = RequestBuilder::new(Method::Notify, &request_uri).via(
         to_sip(flow.transport).name(),
         &sent_by,
         &branch,
@@ -132,13 +133,10 @@ pub fn build_notify(
     Some(Notify { message, flow })
 }
 
-/// Tandem's Contact in a subscription's dialog. Without the transport, a phone on TCP or TLS would refresh over UDP.
+/// Tandem's Contact in a subscription's dialog.
 pub(crate) fn contact(state: &State, subscription: &Subscription, flow: &Flow) -> String {
     let (user, sent_by) = (&subscription.of, routing::sent_by(state, flow));
-    match to_sip(flow.transport) {
-        Transport::Udp => format!("<sip:{user}@{sent_by}>"),
-        other => format!("<sip:{user}@{sent_by};transport={}>", other.uri_name()),
-    }
+    crate::endpoint::contact::of_dialog(user, &sent_by, flow.transport, &subscription.contact)
 }
 
 /// The flow and the routes of a NOTIFY. The subscription's own are as old as its last refresh, so the same phone's

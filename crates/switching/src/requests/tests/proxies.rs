@@ -2,6 +2,7 @@
 
 use serde_json::json;
 use tandem_state::AuthFailureReason as Why;
+use tandem_state::alerts::AlertKind;
 use tandem_state::config::{Extension, SipProxy};
 use tandem_state::registrations::Behind;
 use tandem_state::{NodeId, NodeRecord};
@@ -47,7 +48,7 @@ impl Harness {
         let offered =
             ServerChallenge::parse(challenged.headers(Header::WwwAuthenticate).last().unwrap()).unwrap();
         let ha1 = ha1_md5(user, "acme.example", password);
-        let client = ClientCredentials { username: user, ha1: &ha1, cnonce: "c", nc: 1 };
+        let client = ClientCredentials { username: user, ha1: &ha1, cnonce: "c", nc: self.uses };
         let header =
             format!("Authorization: {}", offered.authorization(client, "REGISTER", "sip:acme.example"));
         let outputs =
@@ -93,7 +94,7 @@ fn only_a_listed_proxy_names_the_phones_address() {
         "an SBC hides the phone"
     );
     assert_eq!(behind(Harness::behind_a_server(true), &[&named]), Some(Behind::SharedAddress));
-    assert_eq!(behind(Harness::of_format_7(), &[&forged]), Some(Behind::Unlisted));
+    assert!(matches!(behind(Harness::of_format_7(), &[&forged]), Some(Behind::Unlisted(Some(_)))));
     assert_eq!(behind(Harness::of_format_7(), &[]), None);
 }
 
@@ -117,6 +118,18 @@ fn a_push_server_is_never_banned_but_guessing_is_limited_for_each_login() {
     assert!(is_accepted(&harness.logs_in(RIGHT, &[CONTACT])));
 }
 
+fn has_alert(harness: &Harness, kind: AlertKind) -> bool {
+    tandem_state::registrations::networks::alerts(&harness.state, |_| true).any(|alert| alert.kind == kind)
+}
+
+fn assert_raised(harness: &Harness, kind: AlertKind) {
+    assert!(has_alert(harness, kind));
+}
+
+fn assert_cleared(harness: &Harness, kind: AlertKind) {
+    assert!(!has_alert(harness, kind));
+}
+
 #[test]
 fn a_right_password_from_elsewhere_is_refused_listed_and_alerted_except_for_an_emergency_call() {
     let mut harness = Harness::of_format_7();
@@ -136,6 +149,10 @@ fn a_right_password_from_elsewhere_is_refused_listed_and_alerted_except_for_an_e
     assert_eq!(harness.listed(), [Why::NetworkNotAllowed]);
     assert_eq!(status(&harness.calls("+442079460000")), Some(403));
     assert!(is_accepted(&harness.calls("999")));
+
+    assert_raised(&harness, AlertKind::PasswordMisused);
+    harness.state.common.time = harness.state.time.plus_ms(3_600_000);
+    assert_cleared(&harness, AlertKind::PasswordMisused);
 
     let mut proxied = Harness::behind_a_server(false);
     proxied.allow(json!(["198.51.100.0/24"]), json!(null));
@@ -204,4 +221,11 @@ fn each_refusal_of_a_phone_is_listed_and_a_usual_setback_is_not() {
         (0..tries).for_each(|_| drop(harness.logs_in(RIGHT, more)));
         assert_eq!(harness.listed(), Vec::from_iter(why), "{more:?}");
     }
+}
+
+#[test]
+fn a_node_with_a_wide_id_knows_its_own_nonce() {
+    use crate::requests::authentication::{issuer_of, salt};
+    let own = tandem_state::NodeId(0x1234_5678_9abc);
+    assert_eq!(issuer_of(&crate::fixture::state(), own, salt(own, u64::MAX)), own);
 }

@@ -89,3 +89,26 @@ fn a_carrier_that_opened_the_connection_is_called_where_it_listens() {
         assert_eq!(flow.as_ref(), Some(&found[0].0), "a single request takes the same path");
     }
 }
+
+#[test]
+fn a_dialog_follows_its_own_phone_to_a_new_flow() {
+    let former = Flow { remote: "192.0.2.1:41000".parse().unwrap(), ..flow(7) };
+    for (registered, is_former_bound, follows) in [
+        ("sip:a@10.0.0.5:40001", false, true),
+        ("sip:a@10.0.0.5:40002", false, true),
+        ("sip:a@10.0.0.5:40002", true, false),
+        ("sip:a@10.0.0.6", false, false),
+    ] {
+        let mut state = fixture::state();
+        bind(&mut state, "urn:uuid:1", registered, flow(1));
+        let binding = Binding::clone(state.registrations.bindings().values().next().unwrap());
+        if is_former_bound {
+            bind(&mut state, "urn:uuid:2", "sip:a@10.0.0.5:40001", former.clone());
+        }
+        assert_eq!(
+            has_moved_to(&state, &phone("sip:a@10.0.0.5:40001", &former), &binding),
+            follows,
+            "{registered}"
+        );
+    }
+}

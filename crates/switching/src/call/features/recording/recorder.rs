@@ -10,6 +10,8 @@ use crate::machine::Now;
 const PART_MS: u64 = 30 * 60_000;
 /// The clip id of announcements, which no call flow uses.
 const CLIP: u32 = u32::MAX - 2;
+/// The prompt that tells an outside callee of the recording.
+const NOTICE: &str = "call-recorded";
 
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct Recorder {
@@ -24,6 +26,14 @@ pub(in crate::call) struct Recorder {
     requester: Option<LegId>,
     /// The prompt that a leg hears instead of its peer.
     announcement: Option<(LegId, &'static str)>,
+    /// The tenant tells outside callees that they are recorded.
+    announces: bool,
+    /// The last of those that has been told.
+    told: Option<LegId>,
+    /// The leg that is recorded in place of the caller's, while it consults the target of its transfer.
+    transferor: Option<LegId>,
+    /// `enabled` as it was when that transfer began. The replicated state records no caller who waits.
+    before_transfer: Option<(String, InteractionId)>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -96,6 +106,36 @@ impl Recorder {
         self.announcement = Some((leg, prompt));
     }
 
+    pub(super) fn transferor(&self) -> Option<LegId> {
+        self.transferor
+    }
+
+    /// Follows an attended transfer by keys. Its consultation is recorded if the call was.
+    pub(super) fn follow_transfer(&mut self, is_in_progress: bool, consulting: Option<LegId>) {
+        let before = self.before_transfer.take().filter(|_| is_in_progress);
+        self.before_transfer = before.or_else(|| self.enabled.as_ref().filter(|_| is_in_progress).cloned());
+        self.transferor = consulting;
+    }
+
+    pub(super) fn records_consultation(&self) -> bool {
+        self.transferor.is_some() && self.before_transfer.is_some()
+    }
+
+    pub(in crate::call) fn set_announces(&mut self, announces: bool) {
+        self.announces = announces;
+    }
+
+    /// Tells an outside callee of the recording once, if the tenant wants that.
+    pub(super) fn tell_called_party(&mut self, leg: LegId, has_heard: bool) {
+        if self.announces && self.told.replace(leg) != Some(leg) && !has_heard {
+            self.announce(leg, NOTICE);
+        }
+    }
+
+    pub(super) fn is_telling_both(&self) -> bool {
+        self.announcement.is_some_and(|(_, prompt)| prompt == NOTICE)
+    }
+
     pub(super) fn announcement(&self) -> Option<(LegId, Clip)> {
         let (leg, name) = self.announcement?;
         let sources = vec![AudioSegment { name: name.to_owned(), samples: None }];
@@ -114,7 +154,7 @@ impl Recorder {
     }
 
     pub(super) fn begin_part(&mut self, now: Now, call: CallId, peer: LegId) -> Option<NewPart> {
-        let (queue, interaction) = self.enabled.clone()?;
+        let (queue, interaction) = self.enabled.clone().or_else(|| self.before_transfer.clone())?;
         let number = self.parts;
         self.parts += 1;
         // Voicemail uses the ids from the call's own upwards, and the caller's spoken name the one below it.

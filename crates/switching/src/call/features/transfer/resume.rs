@@ -34,6 +34,7 @@ impl Transfers {
             self.current = present;
             return;
         }
+        self.left_by = last_transferor.clone().filter(|_| position.is_some_and(|one| !one.only_dials()));
         let left = position.zip(last_transferor).filter(|_| present.is_none());
         self.current = left.and_then(|(position, by)| unfinished(legs, attempts, position, by));
         let Some(position) = position.filter(|position| position.only_dials() && !self.is_active()) else {

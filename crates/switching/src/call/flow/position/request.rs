@@ -45,6 +45,11 @@ impl FlowPosition {
         }
     }
 
+    /// Whether this built-in flow only rings phones, in one or more rounds: a forward or a ring group.
+    pub(in crate::call) fn rings_in_turn(&self) -> bool {
+        self.forwarder().is_some() || self.name() == super::RING_GROUP
+    }
+
     /// The same flow at another step.
     pub(crate) fn with_progress(&self, progress: &Progress) -> FlowPosition {
         FlowPosition { progress: progress.clone(), ..self.clone() }

@@ -96,6 +96,7 @@ impl Dialling {
         let is_known = has_responded && former.as_ref() == Some(&sdp);
         // The caller must not hear the voicemail of a mobile that has yet to confirm.
         if !offered
+            || leg.is_useless_answer(Some(&sdp))
             || leg.confirmation != AnswerConfirmation::NotRequired
             || *self.early_media_leg.get_or_insert(id) != id
         {
