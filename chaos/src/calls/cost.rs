@@ -10,7 +10,7 @@ use super::{Mutant, Simulation};
 /// Commits, their bytes in the Raft log, allocations, and the rows that scans visit.
 fn cost_of(transcript: &str) -> [u64; 4] {
     let scenario: Scenario = transcript.parse().unwrap();
-    let mut simulation = Simulation::new(&scenario.setup, Mutant::None).without_explain();
+    let mut simulation = Simulation::new(&scenario.setup, Mutant::None).without_explain().without_jobs();
     let (before, mut rows) = (simulation.committed(), 0);
     let call = || {
         for step in &scenario.steps {
@@ -27,8 +27,8 @@ fn cost_of(transcript: &str) -> [u64; 4] {
 fn a_plain_call_costs_no_more_than_its_budget() {
     // Each budget but that of the commits is a twentieth above the cost. Raise one only on purpose.
     let budgets = [
-        ("dial 104 102\nanswer 102\nhangup 104", [4, 3_520, 2_325, 166]),
-        ("dial 104 p1\nanswer p1\nhangup 104", [4, 4_050, 1_525, 165]),
+        ("dial 104 102\nanswer 102\nhangup 104", [4, 3_520, 2_375, 182]),
+        ("dial 104 p1\nanswer p1\nhangup 104", [4, 4_050, 1_545, 176]),
     ];
     let costs = budgets.map(|(transcript, _)| cost_of(transcript));
     for ((transcript, budget), cost) in budgets.into_iter().zip(costs) {

@@ -276,6 +276,7 @@ impl Model {
             round: groups::Round::default(),
             via: None,
             transfer: None,
+            left_by: None,
             recording: Recording::default(),
             features: Features::default(),
         }
@@ -411,7 +412,7 @@ impl Model {
         self.answer_caller(call);
         self.follow_transferor(call, &mut peer);
         self.complete_transfer(call);
-        (call.stage, call.via) = (Stage::Talking(peer), None);
+        (call.stage, call.via, call.left_by) = (Stage::Talking(peer), None, None);
         let records = |of: Number| self.setup.has(&Setting::Record { of });
         let is_due = call.recording.is_by_rule || call.parties().filter_map(Leg::extension).any(records);
         call.recording.is_by_rule = is_due;
@@ -460,6 +461,7 @@ impl Model {
     }
 
     fn complete_transfer(&mut self, call: &mut Call) {
+        call.left_by = call.transfer.as_ref().map_or(call.left_by, |transfer| transfer.recalls);
         if let Some(leg) = call.transfer.take().and_then(|transfer| transfer.leg) {
             self.notes.transferors.extend(leg.extension().map(|own| (own, call.id)));
             self.release(&leg, Failure::Unreachable);

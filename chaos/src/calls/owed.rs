@@ -6,6 +6,7 @@ mod generated;
 mod queues;
 mod reach;
 mod records;
+mod transfers;
 
 use std::collections::BTreeSet;
 
@@ -43,6 +44,7 @@ const TARGETS: &[(&str, &str)] = &[
     ("dnd 102", "102"),
     ("offline 102", "102"),
     ("forward 102 always 109", "102"),
+    ("forward 102 always 103, forward 103 always 104", "102"),
     ("forward 102 always m102", "102"),
     ("forward 102 always vm102", "102"),
     ("forward 102 always +202", "102"),

@@ -175,6 +175,8 @@ fn each_feature_of_the_product_is_generated_or_known_to_be_left_out() {
         // Only `owed` switches these on and off.
         "*45" | "*46" | "*47" | "*48" => None,
         "*0" => None,
+        // A phone test involves no second party.
+        "*8378" => None,
         _ => panic!("the generator does not know the feature code {code}"),
     };
     let of_step = |step: &str| match step {

@@ -211,6 +211,8 @@ pub(super) struct Call {
     pub(super) round: Round,
     pub(super) via: Option<Via>,
     pub(super) transfer: Option<Transfer>,
+    /// The extension whose transfer has left the caller in a call flow or a group.
+    pub(super) left_by: Option<Number>,
     pub(super) recording: Recording,
     pub(super) features: Features,
 }

@@ -68,11 +68,9 @@ impl History {
         matches!(to, Target::Outside(mobile) if self.0.contains(&Hop::Mobile(mobile)))
     }
 
-    /// The extension that has transferred the call, unless it has been diverted since. One who `has_placed` the call
-    /// for a consultation stays its source.
-    pub(super) fn transferor(&self, has_placed: bool) -> Option<Number> {
-        let transfer = |hop: &Hop| if let Hop::Transfer(by) = hop { Some(*by) } else { None };
-        self.0.iter().find_map(transfer).filter(|_| has_placed || self.diversions().0.is_empty())
+    /// The extension that has transferred the call, however often that has been diverted since.
+    pub(super) fn transferor(&self) -> Option<Number> {
+        self.0.iter().find_map(|hop| if let Hop::Transfer(by) = hop { Some(*by) } else { None })
     }
 
     /// The extension whose forward or redirect is the last hop.

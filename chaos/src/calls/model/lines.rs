@@ -144,7 +144,12 @@ impl Model {
     /// The calls that ring at an extension for which `is_meant` holds.
     pub(super) fn ringing_calls(&self, by: Party, is_meant: impl Fn(Number) -> bool) -> Option<Vec<Id>> {
         let tenant = tenant_of(by.extension()?);
-        let rings = |call: &&Call| call.rings.iter().filter_map(|ring| ring.leg.extension()).any(&is_meant);
+        let rings = |call: &&Call| {
+            let legs =
+                call.rings.iter().filter(|ring| !matches!(ring.confirmation, Confirmation::Pending(_)));
+            legs.flat_map(|ring| ring.leg.extension().into_iter().chain(ring.leg.stands_for.clone()))
+                .any(&is_meant)
+        };
         let calls: Vec<&Call> =
             self.calls.values().filter(|call| call.tenant == tenant).filter(rings).collect();
         let may_take = |call: &&Call| !self.is_in(by, call) && call.caller.end != End::Nobody;

@@ -104,8 +104,7 @@ impl Model {
             return None;
         }
         // "A forward does not apply to a call that its own target has placed or transferred."
-        let is_consulted = call.transfer.as_ref().is_some_and(|transfer| transfer.is_semi_attended);
-        let mut sources = call.caller.extension().into_iter().chain(history.transferor(is_consulted));
+        let mut sources = call.caller.extension().into_iter().chain(history.transferor());
         if call.caller.numbers == [to] || sources.any(|source| to.within(call.tenant) == Some(source)) {
             return None;
         }
@@ -532,7 +531,11 @@ impl Model {
         if self.notes.has_kill && call.transfer.as_ref().is_some_and(|one| one.leg.is_some()) && self.may() {
             self.drop_transferor(call);
         }
-        match call.transfer.take() {
+        // "So it does if a ring group or a call flow ends because nobody has answered."
+        let left = call.left_by.take().filter(|_| call.transfer.is_none());
+        let reopened =
+            left.map(|by| Transfer { leg: None, recalls: Some(by), origin: None, is_semi_attended: false });
+        match call.transfer.take().or(reopened) {
             Some(Transfer { leg: Some(transferor), .. }) => self.connect(call, transferor),
             Some(Transfer { origin: Some(origin), .. }) => {
                 let (step, diversions) = *origin;

@@ -5,6 +5,7 @@ use super::*;
 pub(super) const RING_S: u64 = 60;
 pub(super) const EARLY_MEDIA_RING_S: u64 = 180;
 pub(super) const CONFIRMATION_S: u64 = 20;
+const LATE_CONFIRMATION_S: u64 = 10;
 pub(super) const ORIGINATE_RING_S: u64 = 30;
 pub(super) const PARKED_S: u64 = 120;
 pub(super) const PARK_RECALL_S: u64 = 20;
@@ -149,7 +150,17 @@ impl Model {
     }
 
     fn on_timeout(&mut self, call: &mut Call) {
-        // "The callee has 20 s for the key, also beyond the ring time, at which the others stop."
+        // "The callee has 20 s for the key. Beyond the ring time, at which the others stop, it is 10 s."
+        let cut_ms = (CONFIRMATION_S - LATE_CONFIRMATION_S) * 1_000;
+        for ring in &mut call.rings {
+            if let Confirmation::Pending(timer) = &mut ring.confirmation {
+                timer.earliest_ms = timer.earliest_ms.saturating_sub(cut_ms).max(self.since_ms);
+                timer.latest_ms = timer
+                    .latest_ms
+                    .saturating_sub(cut_ms)
+                    .max(self.now_ms.min(call.timer.map_or(0, |own| own.latest_ms)));
+            }
+        }
         let is_pending = |ring: &Ring| matches!(ring.confirmation, Confirmation::Pending(_));
         if call.rings.iter().any(is_pending) {
             (call.timer, call.failure) = (None, Failure::NoAnswer);

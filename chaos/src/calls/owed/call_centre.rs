@@ -38,6 +38,9 @@ struct Shift {
     served: BTreeMap<Party, u16>,
     paused: BTreeSet<u16>,
     logged_out: BTreeSet<u16>,
+    in_dnd: BTreeSet<u16>,
+    /// An agent who has rejected a call is skipped until this time, after so many misses in a row.
+    skipped_until_ms: BTreeMap<u16, (u64, u32)>,
     /// By agent. The callers who gave up are under 0.
     notes: BTreeMap<u16, Notes>,
 }
@@ -47,8 +50,9 @@ impl Shift {
         let queue = json!({"name": "n121", "agents": ["102", "103"], "ring": "10m", "survey": "enter-number",
             "wrap_up": format!("{WRAP_UP_S}s"), "answer_within": format!("{ANSWER_WITHIN_MS}ms")});
         let office = Office::with("").having("queues", json!([queue, {"name": "n122", "agents": []}]));
-        let (now_ms, waiting, served, paused, logged_out, notes) = Default::default();
-        Shift { office, now_ms, waiting, served, paused, logged_out, notes }
+        let (now_ms, waiting, served, paused, logged_out, in_dnd, skipped_until_ms, notes) =
+            Default::default();
+        Shift { office, now_ms, waiting, served, paused, logged_out, in_dnd, skipped_until_ms, notes }
     }
 
     fn possible_steps(&self) -> Vec<String> {
@@ -75,7 +79,8 @@ impl Shift {
                 Some(_) => &["hangup _", "hangup _"],
                 None if self.paused.contains(&agent) => &["toggle _ 45"; 2],
                 None if self.logged_out.contains(&agent) => &["toggle _ 46121"; 2],
-                None => &["toggle _ 45", "toggle _ 46121"],
+                None if self.in_dnd.contains(&agent) => &["toggle _ 41"; 2],
+                None => &["toggle _ 45", "toggle _ 46121", "toggle _ 41"],
             };
             steps.extend(words.iter().map(|step| step.replace('_', &agent.to_string())));
         }
@@ -96,7 +101,12 @@ impl Shift {
             ["hangup", _] => {
                 notes.abandons_ms.extend(self.waiting.remove(&party).map(|since| began_ms - since))
             }
-            ["reject", _] => notes.missed += 1,
+            ["reject", _] => {
+                notes.missed += 1;
+                let (until_ms, misses) = self.skipped_until_ms.entry(agent).or_default();
+                (*until_ms, *misses) = (began_ms + (10_000 << (*misses).min(5)), *misses + 1);
+            }
+            ["toggle", _, "41"] => self.in_dnd = &self.in_dnd ^ &[agent].into(),
             ["press", _, key] => notes.scores.push(key.parse().unwrap()),
             ["toggle", _, "45"] => self.paused = &self.paused ^ &[agent].into(),
             ["toggle", ..] => self.logged_out = &self.logged_out ^ &[agent].into(),
@@ -109,12 +119,22 @@ impl Shift {
                 self.served.insert(caller, agent);
             }
         }
+        if matches!(words[..], ["answer", _] | ["toggle", _, "45" | "46121"]) {
+            self.skipped_until_ms.remove(&agent);
+        }
         for agent in AGENTS {
             let (notes, phone) = (self.notes.entry(agent).or_default(), Party::Phone(agent));
-            let (is_paused, is_out) = (self.paused.contains(&agent), self.logged_out.contains(&agent));
+            let is_paused = self.paused.contains(&agent) || self.in_dnd.contains(&agent);
+            let is_out = self.logged_out.contains(&agent);
+            let skipped_ms = self
+                .skipped_until_ms
+                .get(&agent)
+                .map_or(0, |(until_ms, _)| until_ms.saturating_sub(began_ms));
+            let paused_ms =
+                if is_paused { length_ms } else { skipped_ms.min(length_ms) * u64::from(!is_out) };
             notes.talk_ms += length_ms * u64::from(CALLERS.iter().any(|one| self.office.talk(*one, phone)));
-            notes.pause_ms += length_ms * u64::from(is_paused);
-            notes.available_ms += length_ms * u64::from(!is_paused && !is_out);
+            notes.pause_ms += paused_ms;
+            notes.available_ms += (length_ms - paused_ms) * u64::from(!is_out);
             assert!(
                 !((is_paused || is_out) && self.office.has(phone, LineState::Ringing)),
                 "{}",
@@ -165,8 +185,14 @@ impl Shift {
         if by == QueuesBy::Agent {
             pairs.extend([
                 ("missed", row.missed.into(), sum(|notes| notes.missed.into()), 0),
-                ("pause time", row.pause_s, sum(|notes| notes.pause_ms) / 1_000, 1),
-                ("available time", row.available_s, available_ms / 1_000, 2),
+                // The leader notices the end of a backoff within two seconds.
+                (
+                    "pause time",
+                    row.pause_s,
+                    sum(|notes| notes.pause_ms) / 1_000,
+                    1 + 2 * u64::from(row.missed),
+                ),
+                ("available time", row.available_s, available_ms / 1_000, 2 + 2 * u64::from(row.missed)),
                 (
                     "occupancy",
                     row.occupancy_percent.unwrap_or(0),

@@ -90,7 +90,7 @@ fn a_handover_takes_the_conversation_to_a_person_and_never_to_a_mailbox() {
 
 /// For each feature: the extension's settings, those of queue 122, the steps, and who then talks with the PSTN party.
 /// `E` stands for the extension, and `P` for that party. `N` is its number.
-const FEATURES: [[&str; 4]; 9] = [
+const FEATURES: [[&str; 4]; 14] = [
     [r#""ring_mobile": true"#, "", "dial P +E, answer mE, press mE 1", "mE"],
     [r#""ring_mobile": true"#, r#""agents": ["E"]"#, "dial P +122, answer mE, press mE 1", "mE"],
     [r#""do_not_disturb": true"#, "", "from-mobile, answer mE, press mE 1, answer P", "mE"],
@@ -98,6 +98,21 @@ const FEATURES: [[&str; 4]; 9] = [
     [r#""forward_internal": {"always": "voicemail"}"#, "", "dial P +E, answer E", "E"],
     [r#""call_barring": ["deny N"]"#, "", "dial E P, wait 0, dial P +E, answer E", "E"],
     ["", r#""unstaffed": {"extension": "E"}"#, "dial P +122, answer E", "E"],
+    ["", "", "dial P +E, answer E, dtmf-transfer E mE, answer mE, hangup E", "mE"],
+    ["", "", "dial P +E, answer E, dtmf-transfer E mE, answer mE, hangup mE", "E"],
+    [r#""call_barring": ["deny +447X."]"#, "", "dial P +E, answer E, dtmf-transfer E mE", "E"],
+    [
+        "",
+        r#""longest_wait": "5s""#,
+        "dial P +E, answer E, blind-transfer E 122, wait 0, wait 0, answer E",
+        "E",
+    ],
+    [
+        r#""ring_mobile": true"#,
+        r#""agents": ["E"], "exit_key": "0", "exit": {"extension": "E"}"#,
+        "dial P +122, press P 0, answer E",
+        "E",
+    ],
     ["", r#""exit_key": "0", "exit": {"extension": "E"}"#, "dial P +122, press P 0, answer E", "E"],
     [
         "",
@@ -160,9 +175,9 @@ fn the_features_of_queues_and_mobiles_connect_their_callers() {
         own["do_not_disturb"] = (own["do_not_disturb"] == true).into();
         queue["agents"] = queue["agents"].as_array().cloned().unwrap_or_default().into();
         office.transcript += &format!("# {own} {queue}\n");
-        office
-            .simulation
-            .configure(json!({"tenants": [{"name": "acme", "extensions": [own], "queues": [queue]}]}));
+        let (codes, shares) = (json!({"codes": {"attended_transfer": "*2"}}), json!({"voicemail": 1}));
+        let tenant = json!({"name": "acme", "extensions": [own], "queues": [queue], "feature_codes": codes, "shares": shares});
+        office.simulation.configure(json!({"tenants": [tenant]}));
         for step in steps.split(", ") {
             if step == "from-mobile" {
                 office.simulation.originate(of, outside.number(), true);

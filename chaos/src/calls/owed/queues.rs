@@ -34,7 +34,7 @@ fn each_end_of_a_wait_has_its_destination_also_after_a_takeover() {
         ),
         ("dnd 102", json!({"exit_key": "0"}), "dial p1 +121, press p1 5, press p1 0", "104"),
         ("dnd 102", json!({"exit_key": "0", "exit": own}), "dial p1 +121, press p1 0", "103"),
-        ("", json!({"exit_key": "0"}), "dial p1 +121, press p1 0, reject 102", "104"),
+        ("", json!({"exit_key": "0"}), "dial p1 +121, press p1 0", "104"),
         ("offline 102, forward 104 always 103", json!({}), "dial p1 +121", "103"),
         ("offline 102", json!({"unstaffed": {"number": Party::Pstn(2).number()}}), "dial p1 +121", "p2"),
     ];
@@ -151,4 +151,31 @@ fn a_timeline_says_why_no_agent_was_available() {
         let reasons = Vec::from_iter(skipped.map(|(_, one)| one.result.as_str()));
         assert_eq!(reasons, expected.as_slice(), "{}", office.transcript);
     }
+}
+
+#[test]
+fn the_exit_key_gives_the_ringing_agent_no_missed_call() {
+    let mut office = office("", json!({"exit_key": "0", "exit": {"extension": "104"}}));
+    assert_eq!(office.ringing_after("dial p1 +121, press p1 0"), "104");
+    let row = office.simulation.queue_report(1, tandem_reports::queues::QueuesBy::Agent, "102");
+    assert_eq!((row.missed, office.seen.agents[&102]), (0, AgentState::Idle));
+}
+
+#[test]
+fn two_empty_desks_do_not_keep_a_caller_from_a_third_agent() {
+    for (strategy, tier) in [("longest_idle", 1), ("round_robin", 1), ("ring_all", 1)] {
+        let agents = json!(["102", "103", {"extension": "104", "tier": tier}]);
+        let queue = json!([{"name": "n121", "agents": agents, "strategy": strategy, "ring": "15s"}]);
+        let mut office = Office::with("").having("queues", queue);
+        office.take("dial p1 +121");
+        assert!((0..9).any(|_| office.ringing_after("wait 0") == "104"), "{}", office.transcript);
+    }
+}
+
+#[test]
+fn a_message_that_was_admitted_is_kept_although_its_share_has_filled() {
+    let mut office = Office::with("forward 102 always vm102").having("shares", json!({"voicemail": 1}));
+    office.ringing_after("dial p1 +102, dial p2 +102, hangup p1, hangup p2, dial p3 +102, wait 0, hangup p3");
+    let listed = office.simulation.history(1).into_iter().filter(|call| call.mailbox.is_some()).count();
+    assert_eq!((listed, office.simulation.stored_messages(1)), (2, 2));
 }
