@@ -17,6 +17,8 @@ impl ChildGuard {
             .args(["-c", script, "guard"])
             .arg(program)
             .args(arguments)
+            // A debug build needs seconds to print a backtrace, and its node loses the lease meanwhile.
+            .env("RUST_BACKTRACE", "0")
             .stdin(Stdio::piped())
             .stdout(out)
             .stderr(errors)
