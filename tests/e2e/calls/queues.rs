@@ -214,18 +214,16 @@ fn a_queue_callback_keeps_the_callers_position() {
     await_wallboard(&demo, 3, &[b], ["paused", "away"]);
     demo.kill(1);
 
-    // The agent is free and gets the next caller. Meanwhile the callback rings the first caller, whose phone
-    // auto-answers.
+    // The only agent is kept free while the callback rings the first caller, whose phone auto-answers.
     set_agent_state(&demo, c, "idle");
-    let with_bob = answer_next(&mut carla);
-    assert!(with_bob.invite.get("From").is_some_and(|from| from.contains(&b.number)));
-    press_1_until(&ann, || wallboard(&demo, 3).0 == [a.number.clone()]);
-    assert!(callbacks().is_empty());
-    bob.hang_up(&mut second);
-    carla.await_bye(&with_bob);
+    press_1_until(&ann, || callbacks().is_empty());
     let mut with_ann = answer_next(&mut carla);
     assert!(with_ann.invite.get("From").is_some_and(|from| from.contains(&a.number)), "the position is kept");
     hang_up_after_a_conversation(&mut carla, &mut with_ann);
+    let with_bob = answer_next(&mut carla);
+    assert!(with_bob.invite.get("From").is_some_and(|from| from.contains(&b.number)));
+    bob.hang_up(&mut second);
+    carla.await_bye(&with_bob);
     await_wallboard(&demo, 3, &[], ["idle", "away"]);
 }
 
