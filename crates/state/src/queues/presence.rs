@@ -12,7 +12,7 @@ use crate::tables::State;
 /// The reason of the pause that DND is.
 const DND: &str = "dnd";
 
-/// What the agent's time must count as from now on, if that has changed.
+/// The new state under which the agent's time counts, or `None` if the state is unchanged.
 fn change(state: &State, tenant: TenantId, number: &str, agent: &Agent) -> Option<Presence> {
     if agent.counted_until == ClusterTime(0) || legacy::counts_only_absences(state) {
         return None;
