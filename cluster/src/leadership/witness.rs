@@ -1,4 +1,4 @@
-//! A witness that wins an election transfers leadership to a full node at once, because only full nodes run jobs.
+//! A witness that wins an election transfers leadership to a full node, because only full nodes run jobs.
 //!
 //! A witness must be able to win: after the loss of a site, it may be the only voter with the newest log entries.
 
@@ -21,7 +21,7 @@ impl Node {
 
     /// Returns whether a full node has taken over leadership from this witness.
     pub(super) async fn transfer_to_full_node(&self) -> bool {
-        let Some(to) = self.full_successor().await else { return false };
+        let Some(to) = self.full_successor().await.filter(|to| self.has_renewed(*to)) else { return false };
         tracing::info!(%to, "this witness transfers leadership to a full node");
         metrics::counter!("tandem_leader_handovers_total", "why" => "witness").increment(1);
         let transferred = self.transfer_leadership_to(to).await;
@@ -31,6 +31,13 @@ impl Node {
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
         transferred.is_ok()
+    }
+
+    /// Whether a node's lease outlasts a transfer. Raft accepts no renewal during an election or a transfer. If one
+    /// followed the other at once, all leases would lapse, and the lost leader would be declared down a second later.
+    fn has_renewed(&self, id: NodeId) -> bool {
+        let lease_ms = self.shared.view.load().nodes.leases().get(&id).map_or(0, |lease| lease.lease_ms);
+        self.shared.leases.remaining_ms(id).is_none_or(|remaining_ms| remaining_ms > lease_ms / 2)
     }
 
     /// A healthy full voter that would keep leadership. The first one to answer is chosen if its clock agrees with this
