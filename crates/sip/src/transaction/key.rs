@@ -14,7 +14,8 @@ pub(super) const USUAL_KEY_LEN: usize = 128;
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ClientKey(pub(super) Arc<str>);
 
-/// Identifies a server transaction by the peer's branch, its sent-by and the method.
+/// Identifies a server transaction by the peer's branch, the Call-ID and the method. RFC 3261 has the sent-by in place
+/// of the Call-ID, but a SIP ALG, or a phone that has learned its public address, changes that before the CANCEL.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ServerKey(pub(super) Arc<str>);
 
@@ -98,8 +99,7 @@ pub(super) fn write_server(text: &mut String, request: &Message, method: &Method
     text.push_str(method.as_str());
     let via = request.via_top();
     if via.has_magic_cookie() {
-        let port = Decimal::new(via.port.unwrap_or(5060));
-        text.extend([" ", via.host, ":", port.as_str(), " ", via.branch.unwrap_or("")]);
+        text.extend([" ", request.call_id(), " ", via.branch.unwrap_or("")]);
     } else {
         let (cseq, tag) = (Decimal::new(request.cseq().number), request.from().tag().unwrap_or(""));
         text.extend([" ", request.call_id(), " ", cseq.as_str(), " ", tag, " ", request.via_top_text()]);

@@ -377,8 +377,14 @@ impl<P: Peer> Table<P> {
                 (false, None)
             }
         };
-        self.answer_cancel(now_ms, peer, cancel.clone(), 200, tag);
+        self.answer_cancel(now_ms, peer.clone(), cancel.clone(), 200, tag);
         if proceeding {
+            // The INVITE's NAT mapping may be gone, so the 487 goes where the CANCEL came from.
+            let has_moved =
+                |slot: &Slot<P>| slot.peer != peer && slot.peer.is_reliable() == peer.is_reliable();
+            if let Some(at) = self.slots.find(&key).filter(|at| self.slots.get(*at).is_some_and(has_moved)) {
+                self.slots.set_peer(at, peer);
+            }
             self.outputs.push_back(Output::Cancel { invite: ServerKey(key), message: cancel });
         }
     }

@@ -70,6 +70,22 @@ fn a_cancel_before_the_final_response_gets_200_and_is_delivered() {
 }
 
 #[test]
+fn a_cancel_from_a_new_address_with_a_rewritten_via_ends_its_invite_there() {
+    let (mut table, invite) = (table(), request("INVITE", "z9hG4bK1"));
+    let key = ServerKey::of(&invite);
+    received(&mut table, &invite);
+    let via = "SIP/2.0/UDP 203.0.113.7:40112;branch=z9hG4bK1;rport";
+    let cancel = request("CANCEL", "z9hG4bK1").with_top_via(via).unwrap();
+    table.receive(0, BOB, cancel.clone());
+    assert_eq!(outputs(&mut table).pop(), Some(Output::Cancel { invite: key.clone(), message: cancel }));
+    table.respond(1, &key, response(&invite, 487)).unwrap();
+    assert_eq!(outputs(&mut table), [send(BOB, &response(&invite, 487))]);
+    table.receive(2, BOB, ack("z9hG4bK1").with_top_via(via).unwrap());
+    table.handle_timeout(1_000);
+    assert_eq!(outputs(&mut table), []);
+}
+
+#[test]
 fn a_cancel_after_answer_is_answered_and_ignored() {
     let mut table = table();
     let invite = request("INVITE", "z9hG4bK1");
