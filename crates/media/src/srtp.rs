@@ -36,6 +36,9 @@ const ENCRYPTED: u32 = 1 << 31;
 /// A node that takes over a stream does not know its rollover counter (ROC) and searches up to this value, which covers
 /// about a day at 50 packets per second.
 const ROLLOVERS_MAX: u64 = 64;
+/// For this many packets after a hold or a resume, the peer may begin its stream again. At any other time, a packet with
+/// an earlier index is a replay.
+const RESTART_PACKETS: u16 = 250;
 
 /// A master key followed by its salt, padded beyond the [lengths](Suite::lengths) that the suite uses.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -163,6 +166,8 @@ pub struct Srtp {
     received: Sources,
     rtcp_sent: u32,
     rtcp_received: Sources,
+    /// What is left of [`RESTART_PACKETS`].
+    restart_packets: u16,
 }
 
 #[derive(Debug)]
@@ -213,7 +218,7 @@ impl Srtp {
     pub fn new(keys: Keys) -> Srtp {
         let (ours, theirs) = (Ciphers::of(&keys.ours, keys.suite), Ciphers::of(&keys.theirs, keys.suite));
         let (sent, received, rtcp_received) = Default::default();
-        Srtp { keys, ours, theirs, sent, received, rtcp_sent: 0, rtcp_received }
+        Srtp { keys, ours, theirs, sent, received, rtcp_sent: 0, rtcp_received, restart_packets: 0 }
     }
 
     /// Changes the keys. Each direction whose key stays keeps its rollover counter and replay list (RFC 3711 section
@@ -226,6 +231,16 @@ impl Srtp {
         if (former.keys.theirs, former.keys.suite) == (keys.theirs, keys.suite) {
             (self.received, self.rtcp_received) = (former.received, former.rtcp_received);
         }
+    }
+
+    /// Lets the peer begin its stream again with the same key and SSRC. Some phones do that after a re-INVITE.
+    pub fn expect_restart(&mut self) {
+        self.restart_packets = RESTART_PACKETS;
+    }
+
+    /// Whether a receiver needs a rollover counter above 0 for this outgoing stream.
+    pub fn has_rolled_over(&self, ssrc: u32) -> bool {
+        self.sent.highest(ssrc) > Some(u16::MAX.into())
     }
 
     /// Whether this context uses these keys.
@@ -263,13 +278,18 @@ impl Srtp {
             self.theirs.rtp.decrypt(position, body, &rollover_counter(index), tag).is_some()
         };
         let estimated = self.received.index(header.ssrc, header.sequence);
+        let restarted = Some(header.sequence.into()).filter(|_| self.restart_packets > 0);
         let index = match self.received.is_empty() {
             _ if decrypts(estimated) => estimated,
-            false => return None,
+            false => restarted.filter(|index| decrypts(*index))?,
             true => {
                 (1..ROLLOVERS_MAX).map(|times| estimated + (times << 16)).find(|index| decrypts(*index))?
             }
         };
+        if restarted == Some(index) && self.received.forget_if_ahead(header.ssrc, index) {
+            (self.restart_packets, self.rtcp_received) = (0, Sources::default());
+        }
+        self.restart_packets = self.restart_packets.saturating_sub(1);
         self.received.record(header.ssrc, index).then_some(len)
     }
 

@@ -143,6 +143,7 @@ impl End {
             self.incoming.pause();
         }
         self.resumed |= (may_receive && !self.may_receive) || (may_send && !self.may_send);
+        let has_new_direction = (may_send, may_receive) != (self.may_send, self.may_receive);
         self.may_send = may_send;
         self.may_receive = may_receive;
         let keepalive = plan.and_then(|plan| plan.keepalive.as_ref());
@@ -173,12 +174,20 @@ impl End {
             (self.payloads, self.decoder, self.encoder) = (payloads, None, None);
         }
         (self.rtcp_mux, self.dtmf_payload_type) = (plan.rtcp_mux, plan.dtmf_payload_type);
-        self.reports.set_sdp_address(now_us, plan.remote_rtcp, self.outgoing.ssrc());
         match (&mut self.srtp, plan.srtp) {
             (Some(srtp), Some(keys)) if srtp.has_keys(keys) => {}
             (Some(srtp), Some(keys)) => srtp.rekey(keys),
             (srtp, keys) => *srtp = keys.map(|keys| Box::new(Srtp::new(keys))),
         }
+        if let Some(srtp) = self.srtp.as_mut().filter(|_| !uses_ice && (has_new_direction || has_new_keys)) {
+            // Some phones make new SRTP contexts at a re-INVITE, and others keep theirs. Both take the rollover counter
+            // of a new SSRC as 0.
+            srtp.expect_restart();
+            if srtp.has_rolled_over(self.outgoing.ssrc()) {
+                self.outgoing.change_ssrc();
+            }
+        }
+        self.reports.set_sdp_address(now_us, plan.remote_rtcp, self.outgoing.ssrc());
     }
 
     /// Each packet time has its own sequence numbers, so a change starts a new source.
@@ -337,6 +346,38 @@ impl End {
             has_sender_report: self.reports.claimed_packets.is_some(),
             reports_sending: self.reports.reports_sending,
             before_party: self.before_party,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::srtp::{Keys, MasterKey, Suite};
+
+    #[test]
+    fn a_phone_with_new_srtp_contexts_hears_a_stream_that_had_rolled_over() {
+        let keys = |theirs| Keys {
+            ours: MasterKey([7; 44]),
+            theirs: MasterKey([theirs; 44]),
+            suite: Suite::AesCm80,
+            their_mki_len: 0,
+        };
+        let plan = |theirs| EndPlan { srtp: Some(keys(theirs)), ..EndPlan::symmetric(EndId(0), None) };
+        for (next, sequences, is_new) in [
+            (plan(2), [65_535, 0], true),
+            (EndPlan { may_send: false, ..plan(1) }, [65_535, 0], true),
+            (plan(1), [65_535, 0], false),
+            (plan(2), [5, 6], false),
+        ] {
+            let mut end = End::new(StreamSeed { ssrc: 1, sequence: 0, timestamp: 0 });
+            end.apply(0, Some(&plan(1)));
+            for sequence in sequences {
+                let packet = [[0x80, 8], u16::to_be_bytes(sequence), [0, 0], [0, 0], [0, 0], [0, 1]].concat();
+                end.srtp.as_mut().unwrap().protect(&packet, &mut [0; 64]).unwrap();
+            }
+            end.apply(0, Some(&next));
+            assert_eq!(end.outgoing.ssrc() != 1, is_new);
         }
     }
 }

@@ -20,14 +20,25 @@ impl Sources {
         self.0.is_empty()
     }
 
+    pub(super) fn highest(&self, ssrc: u32) -> Option<u64> {
+        self.0.iter().find(|source| source.ssrc == ssrc).map(|source| source.highest)
+    }
+
+    /// Forgets an SSRC whose replay window lies beyond this index, and returns whether it does.
+    pub(super) fn forget_if_ahead(&mut self, ssrc: u32, index: u64) -> bool {
+        let is_ahead =
+            |source: &mut Source| source.ssrc == ssrc && source.highest >= index + u64::from(u128::BITS);
+        self.0.extract_if(.., is_ahead).count() > 0
+    }
+
     /// Estimates a packet's index: the candidate closest to the highest index so far.
     pub(super) fn index(&self, ssrc: u32, sequence: u16) -> u64 {
-        let Some(Source { highest, .. }) = self.0.iter().find(|source| source.ssrc == ssrc) else {
+        let Some(highest) = self.highest(ssrc) else {
             return sequence.into();
         };
         let here = (highest & !0xffff) | u64::from(sequence);
         let near = [Some(here), here.checked_add(1 << 16), here.checked_sub(1 << 16)];
-        near.into_iter().flatten().min_by_key(|index| index.abs_diff(*highest)).unwrap_or(here)
+        near.into_iter().flatten().min_by_key(|index| index.abs_diff(highest)).unwrap_or(here)
     }
 
     /// Records a packet. Returns false if it is a replay or older than the replay window.

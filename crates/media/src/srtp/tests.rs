@@ -72,6 +72,24 @@ fn the_rollover_counter_survives_a_wrap_and_is_recovered_after_a_takeover() {
 }
 
 #[test]
+fn a_phone_may_begin_its_stream_again_once_after_a_hold() {
+    for before in [[65_535, 0, 900], [1_000, 1_001, 1_002]] {
+        let (mut phone, mut node) = ends(Suite::AesCm80);
+        let is_heard = |phone: &mut Srtp, node: &mut Srtp, sequence| {
+            let mut out = [0; 400];
+            let len = phone.protect(&rtp(sequence), &mut out).unwrap();
+            node.unprotect(&mut out[..len]).is_some()
+        };
+        assert_eq!(before.map(|sequence| is_heard(&mut phone, &mut node, sequence)), [true; 3]);
+        let mut phone = Srtp::new(phone.keys);
+        assert!(!is_heard(&mut phone, &mut node, 500), "without a hold, it is a replay");
+        node.expect_restart();
+        let heard = [501, 502, 502, 7].map(|sequence| is_heard(&mut phone, &mut node, sequence));
+        assert_eq!(heard, [true, true, false, false]);
+    }
+}
+
+#[test]
 fn a_new_key_of_the_peer_leaves_our_rollover_counter() {
     let ((mut one, mut other), mut out) = (ends(Suite::AesCm80), [0; 400]);
     for sequence in [65_535, 0, 1] {

@@ -96,6 +96,12 @@ impl OutgoingStream {
         }
     }
 
+    /// Goes on under another SSRC, with the same sequence numbers.
+    pub fn change_ssrc(&mut self) {
+        self.ssrc = self.ssrc.wrapping_add(0x9e37_79b9);
+        self.source_restarted();
+    }
+
     /// The local SSRC of this end.
     pub fn ssrc(&self) -> u32 {
         self.ssrc
