@@ -29,6 +29,8 @@ async fn a_resellers_link_has_its_brand_and_is_hidden_from_other_resellers() {
 
     let shown = node.request("GET", &link, "", None, &[]).await.body;
     assert_eq!((&shown["name"], &shown["brand"]["name"]), (&json!("Bakery"), &json!("Acme Voice")));
+    let proxied = node.request("GET", &link, "", None, &[("x-forwarded-for", "203.0.113.7")]).await.body;
+    assert_eq!((shown["nodes"].as_array().unwrap().len(), &proxied["nodes"]), (1, &json!([])));
     for (token, count) in [(&node.operator, 2), (&own, 1), (&other, 0)] {
         let listed = node.request("GET", LINKS, token, None, &[]).await;
         assert_eq!(listed.body["items"].as_array().unwrap().len(), count);

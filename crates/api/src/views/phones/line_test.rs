@@ -53,7 +53,8 @@ pub struct LineLinkView {
     pub expires_at: String,
     /// Brand. The brand of the reseller that owns the link, if it has one.
     pub brand: Option<Brand>,
-    /// Nodes. The API URLs of the nodes that answer line tests. Example: `["https://n1.example.com:8080"]`.
+    /// Nodes. The API URLs of the nodes that answer line tests. Empty behind a reverse proxy.
+    /// Example: `["https://n1.example.com:8080"]`.
     pub nodes: Vec<String>,
     /// TURN. A browser without UDP can open a session with `relayed`.
     #[serde(default)]

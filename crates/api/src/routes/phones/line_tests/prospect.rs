@@ -4,6 +4,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use axum::http::HeaderMap;
 use serde::Deserialize;
 use tandem_integrations::turn::TurnUser;
 use tandem_media::line_test::{Busy, Load, Reading, Responder, Session};
@@ -79,9 +80,15 @@ struct LineSampleBody {
 #[utoipa::path(get, path = "/v1/line-test-links/{secret}", tag = "line_tests", security(()),
     params(("secret" = String, Path, description = "The last part of the link.")),
     responses((status = 200, body = LineLinkView)))]
-async fn describe(api: Shared, Path(secret): Path<String>) -> Result<JsonResponse<LineLinkView>, Problem> {
+async fn describe(
+    api: Shared,
+    headers: HeaderMap,
+    Path(secret): Path<String>,
+) -> Result<JsonResponse<LineLinkView>, Problem> {
     let (view, link) = find(&api, &secret).await?;
-    let nodes = view.nodes.records().values().filter(|node| node.role == Role::Full);
+    // A proxy stands for all nodes, whose own URLs may be private.
+    let is_direct = !crate::proxies::is_proxied(&headers);
+    let nodes = view.nodes.records().values().filter(|node| is_direct && node.role == Role::Full);
     let shown = LineLinkView {
         name: link.name.clone(),
         calls: link.calls,
