@@ -17,7 +17,7 @@ impl TrustedProxies {
         TrustedProxies(networks.into())
     }
 
-    fn has(&self, address: IpAddr) -> bool {
+    pub(crate) fn has(&self, address: IpAddr) -> bool {
         self.0.iter().any(|network| network.contains(address))
     }
 

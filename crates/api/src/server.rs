@@ -27,7 +27,8 @@ const SHUTDOWN_GRACE: Duration = Duration::from_secs(3);
 /// Delay after a failed accept, such as for lack of file descriptors, to avoid a busy loop.
 pub(crate) const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
-/// Serves the API until [`Api::stop`]. With a certificate it requires HTTPS, except from this host.
+/// Serves the API until [`Api::stop`]. With a certificate it requires HTTPS, except from this host and from
+/// trusted proxies.
 pub fn serve(api: Api, listener: TcpListener, certificate: Option<Certificate>) -> BoxFuture<'static, ()> {
     // A public `async fn` would make the crate's unit tests compile every route.
     Box::pin(accept(api, listener, certificate))
@@ -75,12 +76,17 @@ async fn connection(
     if let Err(error) = set_keepalive(&stream, api.limits.stream_stall) {
         tracing::debug!(%error, "cannot set the socket options of an API connection");
     }
+    // The operator has chosen how a trusted proxy reaches the nodes.
+    let is_proxy = stream.peer_addr().is_ok_and(|peer| api.proxies.has(peer.ip().to_canonical()));
     let detected = detect_protocol(stream, certificate.as_ref());
     match tokio::time::timeout(api.limits.header_timeout, detected).await {
         Ok(Ok(DetectedStream::Secure(stream))) => {
             serve_http(api, stream, router.layer(Extension(OverTls)), slot).await
         }
         Ok(Ok(DetectedStream::Plain(stream))) => serve_http(api, stream, router, slot).await,
+        Ok(Ok(DetectedStream::PlainRejected(stream))) if is_proxy => {
+            serve_http(api, stream, router, slot).await
+        }
         Ok(Ok(DetectedStream::PlainRejected(stream))) => {
             serve_http(api, stream, https_required(api), slot).await
         }

@@ -1,4 +1,5 @@
-//! Detects TLS or plain HTTP on the API port. A node with a certificate accepts plain HTTP only from its own host.
+//! Detects TLS or plain HTTP on the API port. A node with a certificate accepts plain HTTP only from its own host,
+//! and from trusted proxies.
 
 use std::io;
 use std::net::SocketAddr;
