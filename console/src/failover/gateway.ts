@@ -10,10 +10,10 @@ export const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(r
 export const isGatewayError = ({ status, headers }: Response) =>
   status >= 502 && status <= 504 && !headers.get("content-type")?.includes("problem+json");
 
-/** Repeats a GET while a proxy has no node for it. */
-export async function fetchPatiently(request: RequestInfo): Promise<Response> {
+/** Repeats a request while a proxy has no node for it. After a 504, a node may still be at work on a write. */
+export async function fetchPatiently(request: RequestInfo, write?: RequestInit): Promise<Response> {
   for (const end = Date.now() + PROXY_PATIENCE_MS; ; await pause(PROXY_PAUSE_MS)) {
-    const response = await fetch(request);
-    if (!isGatewayError(response) || Date.now() > end) return response;
+    const response = await fetch(request, write);
+    if (!isGatewayError(response) || (write && response.status === 504) || Date.now() > end) return response;
   }
 }

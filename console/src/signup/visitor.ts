@@ -15,7 +15,7 @@ export const WELCOME_PATH = "/signup/welcome";
 /** A GET, or a POST if there is a body. */
 export async function ask<T>(url: string, body?: unknown): Promise<T> {
   const post = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
-  const response = await (body === undefined ? fetchPatiently(url) : fetch(url, post)).catch(() => undefined);
+  const response = await fetchPatiently(url, body === undefined ? undefined : post).catch(() => undefined);
   if (!response) throw new ApiError(0, t("The server does not respond. Check your connection and try again"));
   if (!response.ok) throw await toApiError(response);
   const text = await response.text();
