@@ -26,6 +26,7 @@ use tandem_encoding::Record;
 
 pub use binding::{Binding, BindingKey, Flow, FlowEntry, NewBinding, PhoneStatus, Transport, UnbindReason};
 pub use failure::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost};
+pub use networks::allows_phone_at;
 pub use proxy::{Behind, SipProxy};
 pub use subscription::SubscriptionPath;
 

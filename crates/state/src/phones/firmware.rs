@@ -83,8 +83,8 @@ impl Resource for Firmware {
     }
 }
 
-impl Common {
-    pub fn firmware_of(&self, device: &Device) -> Option<&Firmware> {
-        self.all_of::<Firmware>(TenantId::PROVIDER).find(|one| one.is_for(&device.vendor, &device.model))
+impl Firmware {
+    pub fn of<'a>(common: &'a Common, device: &Device) -> Option<&'a Firmware> {
+        common.all_of::<Firmware>(TenantId::PROVIDER).find(|one| one.is_for(&device.vendor, &device.model))
     }
 }

@@ -56,7 +56,7 @@ impl Registrations {
         }
         let (since, count) = former.map_or((now, 0), |former| (former.since, former.report.count));
         let is_new = former.is_none();
-        if phone.why.is_guess() && common.sip_proxy_at(phone.from).is_none() {
+        if phone.why.is_guess() && crate::config::SipProxy::at(common, phone.from).is_none() {
             self.count_failed_logins(step, phone.from, phone.count);
         }
         if is_new && self.failures.len() >= AUTH_FAILURES_MAX {

@@ -29,13 +29,11 @@ pub(crate) fn complete(given: &mut Option<Vec<Network>>, former: Option<&Vec<Net
     *given = given.take().or_else(|| former.cloned()).filter(|networks| !networks.is_empty());
 }
 
-impl Common {
-    /// Whether an extension's password is good from this address. The extension's list replaces its tenant's.
-    pub fn allows_phone_at(&self, tenant: TenantId, number: &str, address: IpAddr) -> bool {
-        let own = self.extension(tenant, number).and_then(|one| one.allowed_networks.as_deref());
-        let networks = own.or_else(|| self.tenant(tenant)?.allowed_networks.as_deref());
-        networks.is_none_or(|networks| networks.iter().any(|network| network.contains(address)))
-    }
+/// Whether an extension's password is good from this address. The extension's list replaces its tenant's.
+pub fn allows_phone_at(common: &Common, tenant: TenantId, number: &str, address: IpAddr) -> bool {
+    let own = common.extension(tenant, number).and_then(|one| one.allowed_networks.as_deref());
+    let networks = own.or_else(|| common.tenant(tenant)?.allowed_networks.as_deref());
+    networks.is_none_or(|networks| networks.iter().any(|network| network.contains(address)))
 }
 
 /// The list of a tenant or an extension, as it is before a change.
@@ -62,7 +60,8 @@ impl FormerNetworks {
             return;
         }
         let is_excluded = |spec: &NewBinding| {
-            !common.allows_phone_at(
+            !allows_phone_at(
+                common,
                 tenant,
                 &spec.number,
                 spec.phone_address().unwrap_or(spec.flow.remote).ip(),

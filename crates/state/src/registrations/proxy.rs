@@ -98,13 +98,13 @@ impl NewBinding {
     }
 }
 
-impl Common {
+impl SipProxy {
     /// The listed server that has this address.
-    pub fn sip_proxy_at(&self, address: IpAddr) -> Option<&SipProxy> {
-        if self.config().sip_proxies.is_empty() {
+    pub fn at(common: &Common, address: IpAddr) -> Option<&SipProxy> {
+        if common.config().sip_proxies.is_empty() {
             return None;
         }
-        let mut all = self.all_of::<SipProxy>(TenantId::PROVIDER);
+        let mut all = common.all_of::<SipProxy>(TenantId::PROVIDER);
         all.find(|proxy| proxy.networks.iter().any(|network| network.contains(address)))
     }
 }

@@ -30,7 +30,7 @@ impl Sender {
         let own_hops = if source == flow.remote { 1 } else { 2 };
         let mut below = request.values(Header::Via).skip(own_hops);
         let (mut hop, mut behind) = (source, (source != flow.remote).then_some(Behind::Proxy(source)));
-        while let Some(proxy) = view.sip_proxy_at(hop.ip()) {
+        while let Some(proxy) = tandem_state::config::SipProxy::at(view, hop.ip()) {
             let named = below.next().filter(|_| !proxy.push_server);
             let Some(next) = named.and_then(|via| Via::parse(via).ok()?.source()) else {
                 return Sender { source, behind: Some(Behind::SharedAddress) };

@@ -73,7 +73,12 @@ impl RequestHandler {
         };
         let (status, reason, why) = match result {
             AuthResult::Authenticated(user)
-                if ctx.view.allows_phone_at(user.tenant, &user.party.number, from.ip()) || is_emergency() =>
+                if tandem_state::registrations::allows_phone_at(
+                    ctx.view,
+                    user.tenant,
+                    &user.party.number,
+                    from.ip(),
+                ) || is_emergency() =>
             {
                 if claim.uses_sha256() {
                     self.challenged.note_sha256(from.ip(), message);

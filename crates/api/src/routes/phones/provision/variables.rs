@@ -152,7 +152,8 @@ impl<'a> DeviceVariables<'a> {
             pickup_code: code(Feature::Pickup),
             syncs_keys: !legacy::predates_feature_sync(view),
             zone: ZoneRule::of(&tenant.timezone, now.unwrap_or(Timestamp::UNIX_EPOCH)),
-            firmware_url: view.firmware_of(device).map_or("", |firmware| &firmware.url),
+            firmware_url: tandem_state::config::Firmware::of(view, device)
+                .map_or("", |firmware| &firmware.url),
             country,
             region: ANALOGUE_LINES.get(country),
         })
