@@ -64,8 +64,7 @@ pub(crate) fn send(client: &Client, flow: &Flow, bytes: Bytes) -> Result<(), Sen
 
 /// Sends a request whose connection has closed over another one. A BYE also waits for its phone's next registration.
 pub(crate) fn resend(client: &Client, closed: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
-    let request =
-        Some(bytes.clone()).filter(|_| closed.is_connection()).and_then(|bytes| Message::parse(bytes).ok());
+    let request = Some(bytes).filter(|_| closed.is_connection()).and_then(|bytes| Message::parse(bytes).ok());
     let request = request.ok_or(SendFailed)?;
     // The view is read under the lock, so that no registration falls between the lookup and the wait.
     let mut byes = missed_byes(client);
@@ -74,18 +73,18 @@ pub(crate) fn resend(client: &Client, closed: &Flow, bytes: Bytes) -> Result<(),
     }
     drop(byes);
     let flow = client.env.decide(|ctx| reconnect::other_flow(ctx, closed, &request));
-    send_reconnected(client, &flow.ok_or(SendFailed)?, bytes)
+    send_reconnected(client, &flow.ok_or(SendFailed)?, &request)
 }
 
 /// Sends a phone that has registered the BYEs that it missed.
 pub(crate) fn on_phone_registered(client: &Client, binding: &Binding) {
     for (flow, bye) in client.env.decide(|ctx| missed_byes(client).take_for(ctx, binding)) {
-        let _ = send_reconnected(client, &flow, bye.bytes().clone());
+        let _ = send_reconnected(client, &flow, &bye);
     }
 }
 
-fn send_reconnected(client: &Client, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
-    client.sockets.send(flow, bytes)?;
+fn send_reconnected(client: &Client, flow: &Flow, request: &Message) -> Result<(), SendFailed> {
+    client.sockets.send(flow, reconnect::for_flow(request, flow).bytes().clone())?;
     metrics::counter!("tandem_sip_reconnected_total").increment(1);
     Ok(())
 }

@@ -141,7 +141,7 @@ impl Simulation {
         if flow.is_connection() && self.flow_from(node, flow.remote).as_ref() != Some(flow) {
             let other = reconnect::other_flow(&self.context(node), flow, &message);
             return match other {
-                Some(other) => self.send(node, &other, message),
+                Some(other) => self.send(node, &other, reconnect::for_flow(&message, &other)),
                 None => self.later(0, node, Event::Closed(flow.clone())),
             };
         }

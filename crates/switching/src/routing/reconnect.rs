@@ -91,7 +91,7 @@ pub(crate) fn has_moved_to(view: &State, phone: &Phone<'_>, binding: &Binding) -
         && !others.any(|one| one.spec.flow == *phone.flow || likeness(view, phone, one) > own)
 }
 
-/// Another connection for a request whose own has closed. Outside a dialog, only the CANCEL for a carrier gets
+/// Another flow for a request whose connection has closed. Outside a dialog, only the CANCEL for a carrier gets
 /// one: the sender of any other request has other targets to try.
 pub fn other_flow(ctx: &NodeContext<'_>, closed: &Flow, request: &Message) -> Option<Flow> {
     if request.is_request() && *request.method() == Method::Cancel {
@@ -144,8 +144,26 @@ fn other_flow_or(
     let (number, route) = (number.unwrap_or_default(), request.values(Header::Route).next());
     let phone = Phone { number: &number, contact: request.request_uri(), route, flow: closed, trunk: "" };
     let mut flows = other_paths(ctx, tenant, &phone, || connect(tenant, &phone)).map(|path| path.flow);
-    // The request's Via names the transport.
-    flows.find(|flow| flow.transport == closed.transport && flow != closed)
+    let same_transport = flows.find(|flow| flow.transport == closed.transport && flow != closed);
+    same_transport.or_else(|| registered_over_udp(ctx.view, tenant?, &phone))
+}
+
+/// The flow of a phone that is registered over UDP, and has used TCP only for a large request (RFC 3261 section 18.1.1).
+fn registered_over_udp(view: &State, tenant: TenantId, phone: &Phone<'_>) -> Option<Flow> {
+    let bound = view.registrations.bindings_of(tenant, phone.number).filter(|Binding { spec, .. }| {
+        (phone.flow.transport, spec.flow.transport) == (Transport::Tcp, Transport::Udp)
+            && is_up(view, &spec.flow)
+    });
+    let bound = bound.map(|binding| (likeness(view, phone, binding), binding.revision, &binding.spec.flow));
+    let (likeness, _, flow) = bound.max_by_key(|(likeness, revision, _)| (*likeness, *revision))?;
+    (likeness >= Likeness::Host).then(|| flow.clone())
+}
+
+/// The request as it goes over the flow from [`other_flow`]: its Via names that flow's transport.
+pub fn for_flow(request: &Message, flow: &Flow) -> Message {
+    let rest = request.via_top_text().strip_prefix("SIP/2.0/TCP").filter(|_| !flow.is_connection());
+    let over_udp = rest.and_then(|rest| request.with_top_via(&format!("SIP/2.0/UDP{rest}")).ok());
+    over_udp.unwrap_or_else(|| request.clone())
 }
 
 /// The paths beside a dialog's own flow, best first:

@@ -112,3 +112,23 @@ fn a_dialog_follows_its_own_phone_to_a_new_flow() {
         );
     }
 }
+
+#[test]
+fn a_phone_that_is_registered_over_udp_gets_the_requests_of_its_closed_tcp_connection() {
+    let mut state = fixture::state();
+    bind(&mut state, "urn:uuid:1", "sip:101@10.0.0.5:5060", flow(0));
+    for (transport, host, is_sent) in [
+        (Transport::Tcp, "10.0.0.5", true),
+        (Transport::Tcp, "10.0.0.6", false),
+        (Transport::Tls, "10.0.0.5", false),
+    ] {
+        let bye = format!(
+            "BYE sip:101@{host}:41000;transport=tcp SIP/2.0\r\nVia: SIP/2.0/TCP 198.51.100.1;branch=z9hG4bK1\r\n\
+             From: <sip:1@a>;tag=a\r\nTo: <sip:101@acme.example>;tag=b\r\nCall-ID: c1\r\nCSeq: 2 BYE\r\n\r\n"
+        );
+        let (bye, closed) = (Message::parse(bye.into()).unwrap(), Flow { transport, ..lost() });
+        let found = other_flow(&Node::default().context(&state, 0), &closed, &bye);
+        assert_eq!(found, is_sent.then(|| flow(0)), "{transport:?} {host}");
+        assert_eq!(for_flow(&bye, &flow(0)).via_top_text(), "SIP/2.0/UDP 198.51.100.1;branch=z9hG4bK1");
+    }
+}
