@@ -125,13 +125,22 @@ impl Peers {
 }
 
 fn relay_for(client: &Client, owner: NodeId, flow: Flow, bytes: Bytes) {
-    if client
-        .sockets
-        .send_local(&flow, bytes.clone())
-        .or_else(|_| crate::sip::connections::resend(client, &flow, bytes))
-        .is_err()
-    {
-        // This lets the owner fail its transaction now, without waiting for the timeout.
-        let _ = client.node.cluster.send_to_peer(owner, encode(&CallPeerMessage::FlowLost { flow }));
+    client.sockets.called_browsers.note(&flow, &bytes, owner);
+    let sent = client.sockets.send_local(&flow, bytes.clone());
+    if sent.is_err() {
+        client.sockets.called_browsers.take(&flow);
+    }
+    if sent.or_else(|_| crate::sip::connections::resend(client, &flow, bytes)).is_err() {
+        report_lost_flow(client, &flow, [owner]);
+    }
+}
+
+/// Lets the owners of calls fail their transactions now, without waiting for the timeout.
+pub(crate) fn report_lost_flow(client: &Client, flow: &Flow, owners: impl IntoIterator<Item = NodeId>) {
+    for owner in owners {
+        let _ = client
+            .node
+            .cluster
+            .send_to_peer(owner, encode(&CallPeerMessage::FlowLost { flow: flow.clone() }));
     }
 }

@@ -3,6 +3,7 @@
 pub(crate) mod admission;
 pub(crate) mod authenticated_hosts;
 pub(crate) mod backlog;
+pub(crate) mod called_browsers;
 pub(crate) mod caller_lookup;
 pub(crate) mod client;
 pub(crate) mod connections;

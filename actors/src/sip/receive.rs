@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tandem_sip::message::Message;
 use tandem_state::Flow;
 use tandem_switching::endpoint::Input;
-use tandem_transport::sip::Incoming;
+use tandem_transport::sip::{CloseReason, Incoming};
 use tokio::sync::{Mutex, mpsc};
 
 use crate::registrations::Registrations;
@@ -63,11 +63,17 @@ pub(crate) async fn receive_loop(
                 client.sockets.capture(client.node.cluster.now(), false, &flow, &bytes);
                 incoming(&client, flow, bytes);
             }
-            Incoming::Closed { path, .. } => {
+            Incoming::Closed { path, reason } => {
+                let flow = client.sockets.flow(&path);
+                let owners = client.sockets.called_browsers.take(&flow);
+                // If this node stops, the owners ring the browser again where it reconnects.
+                if matches!(reason, CloseReason::ByPeer | CloseReason::Failed) {
+                    crate::peers::report_lost_flow(&client, &flow, owners);
+                }
                 let lone = client.sockets.lone.get().filter(|_| client.node.cluster.has_lone_state());
                 for side in lone.map(|lone| &lone.registrations).into_iter().chain([&registrations]) {
                     let registrations = Arc::clone(side);
-                    side.client.endpoints.on_connection_closed(client.sockets.flow(&path), move |flow| {
+                    side.client.endpoints.on_connection_closed(flow.clone(), move |flow| {
                         registrations.on_connection_closed(flow)
                     });
                 }

@@ -14,6 +14,7 @@ use tandem_transport::sip::{Path, SendError, SipTransport, Transport};
 use crate::node::LocalNode;
 use crate::peers::messages::{CallPeerMessage, encode};
 use crate::sip::authenticated_hosts::AuthenticatedHosts;
+use crate::sip::called_browsers::CalledBrowsers;
 use crate::sip::flow::{flow, path};
 use crate::sip::service_addresses::{self, ServiceAddresses};
 use crate::sip::trace::Trace;
@@ -27,6 +28,7 @@ pub(crate) struct Sockets {
     pub(crate) probe: crate::trunks::test::probe::Probe,
     pub(crate) hep: crate::hep::Capture,
     pub(crate) missed_byes: Mutex<MissedByes>,
+    pub(crate) called_browsers: CalledBrowsers,
     /// The other user of these sockets.
     pub(crate) lone: OnceLock<crate::survival::LoneSide>,
     /// This node's UDP addresses, the service addresses first.
@@ -59,6 +61,7 @@ impl Sockets {
             trace: Trace::default(),
             probe: Default::default(),
             missed_byes: Mutex::default(),
+            called_browsers: CalledBrowsers::default(),
             lone: OnceLock::new(),
             here,
             here_unserved,

@@ -91,3 +91,18 @@ fn a_browser_calls_a_desk_phone_and_is_called_over_websockets_plain_and_secure()
     assert!(code == 1 && error.contains("is not trusted") && error.contains("SSL_CERT_FILE"), "{error}");
     assert_eq!(cluster_status("http", &cert).0, 0, "plain HTTP works from the same machine");
 }
+
+#[test]
+fn a_call_stops_ringing_when_the_browser_closes_its_websocket_at_another_node() {
+    let demo = Demo::start();
+    let (a, b) = (demo.account(), demo.account());
+    let mut desk = Phone::registered(&demo, &a, 1);
+    let mut browser = Phone::over_websocket(&demo, &b, 2, |tcp| Box::new(tcp));
+    browser.register();
+    demo.await_registrations(1, &b, 1);
+    let mut call = desk.call(&b.number);
+    browser.ring_incoming();
+    desk.await_response(&mut call, 180);
+    drop(browser);
+    desk.expect(&mut call, 480);
+}
