@@ -117,7 +117,17 @@ impl Call {
                 self.follow_up(now);
                 self.resume_deferred_offer(now);
             }
-            Method::Invite | Method::Update => self.offers.on_failure(&mut self.legs, id, cseq, status),
+            Method::Invite | Method::Update => {
+                match self.offers.take_undeliverable(&mut self.legs, id, cseq, status) {
+                    Some((from, key, request)) => {
+                        self.answer_offer_locally(now, from, key, &request);
+                        if self.legs.find_leg(from).is_some_and(|leg| !leg.holds()) {
+                            self.offers.take_off_hold(&mut self.legs, now, id);
+                        }
+                    }
+                    None => self.offers.on_failure(&mut self.legs, id, cseq, status),
+                }
+            }
             _ => {}
         }
     }

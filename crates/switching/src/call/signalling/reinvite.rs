@@ -385,6 +385,25 @@ impl OfferAnswer {
         if refuser.has_own_codec() { self.take_pending_exchange() } else { None }
     }
 
+    /// Ends the exchange if its receiver has no connection, and Tandem can answer for it. Returns the request, which
+    /// still needs its response. The audio goes on, so the other party must be able to hold and to refresh its session.
+    pub(in crate::call) fn take_undeliverable(
+        &mut self,
+        legs: &mut Legs,
+        id: LegId,
+        cseq: u32,
+        status: u16,
+    ) -> Option<(LegId, ServerKey, Message)> {
+        let exchange =
+            self.exchange_awaiting(id).filter(|exchange| exchange.cseq == cseq && status == 503)?;
+        let is_fax = super::messages::sdp_body(&exchange.request).is_some_and(|offer| offer.is_fax());
+        if is_fax || !legs.bridged_legs().all(Leg::has_own_codec) {
+            return None;
+        }
+        legs.leg_mut(id)?.media.local.withdraw(exchange.previous_sdp);
+        self.take_pending_exchange()
+    }
+
     /// Restores the previous SDP and relays the other leg's rejection.
     pub(in crate::call) fn on_rejected(&mut self, legs: &mut Legs, exchange: Exchange, status: u16) {
         self.exchange = None;

@@ -385,14 +385,18 @@ impl Harness {
         self.phones.iter().position(|phone| phone.name == name).expect("a phone of this call")
     }
 
-    /// Times out a request from Tandem to this phone.
+    /// Times out a request from Tandem to this phone. With `closed`, its connection has closed.
     pub(super) fn time_out_request(&mut self, name: &str, method: &str, words: &Words) {
         let phone = &self.phones[self.phone_at(name)];
         let cseq = words.value("cseq").map_or(0, |cseq| cseq.parse().unwrap());
         let cseq =
             if cseq == 0 { phone.response(200, &of(method)).map_or(0, |m| m.cseq().number) } else { cseq };
         let leg = phone.leg;
-        self.input(Input::RequestTimeout { leg, method: Method::parse(method), cseq });
+        let method = Method::parse(method);
+        self.input(match words.has("closed") {
+            true => Input::TransportError { leg, method, cseq },
+            false => Input::RequestTimeout { leg, method, cseq },
+        });
     }
 
     pub(super) fn phone_sends(&mut self, name: &str, what: &str, words: &Words) {

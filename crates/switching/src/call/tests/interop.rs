@@ -34,14 +34,19 @@ fn answered(offer: &str, answer: &str) -> String {
 }
 
 #[test]
-fn a_transport_error_fails_a_relayed_request_and_keeps_the_call() {
-    for (method, body) in [(Method::Invite, "sdp=sendonly"), (Method::Info, "body=Signal=1")] {
+fn a_transport_error_fails_only_a_request_that_tandem_cannot_answer_and_keeps_the_call() {
+    for (method, body, status) in
+        [(Method::Invite, "sdp=sendonly", 200), (Method::Info, "body=Signal=1", 500)]
+    {
         let mut harness = Harness::new();
         play(&mut harness, &format!("{}\n1000 101 > {method} {body}", answered("sendrecv", "sendrecv")));
         let leg = harness.phones[1].leg;
         harness.input(Input::TransportError { leg, method, cseq: 65_538 });
         let outputs = play(&mut harness, "1010 wait");
-        assert!(outputs.contains("101 < SIP/2.0 500") && !outputs.contains("BYE"), "{outputs}");
+        assert!(
+            outputs.contains(&format!("101 < SIP/2.0 {status}")) && !outputs.contains("BYE"),
+            "{outputs}"
+        );
     }
 }
 
