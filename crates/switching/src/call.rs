@@ -295,8 +295,8 @@ impl Call {
             Input::CancelledLeg(_) => {}
             Input::CallerGone => self.legs.on_caller_gone(),
             Input::Request { leg, key, message, flow } => self.on_request(now, leg, key, message, flow),
-            Input::Ack { leg, message } => {
-                self.on_ack(now, leg, &message);
+            Input::Ack { leg, message, flow } => {
+                self.on_ack(now, leg, &message, flow);
                 self.follow_up(now);
                 self.resume_deferred_offer(now);
             }

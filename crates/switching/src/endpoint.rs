@@ -443,8 +443,8 @@ impl Endpoint {
             TransactionOutput::Response { message, .. } => {
                 self.deliver_to_dialog(&message, Event::Response(message.clone()))
             }
-            TransactionOutput::Ack { message, .. } => {
-                self.deliver_to_dialog(&message, Event::Ack(message.clone()))
+            TransactionOutput::Ack { message, peer } => {
+                self.deliver_to_dialog(&message.clone(), Event::Ack { message, flow: peer.0 })
             }
             TransactionOutput::Cancel { invite, .. } => {
                 self.deliver_to_invite_dialog(&invite, Event::Cancelled)

@@ -37,7 +37,7 @@ pub enum Input {
         flow: Flow,
     },
     /// An ACK for a 2xx (section 13.2.2.4), which has no transaction.
-    Ack { leg: LegId, message: Message },
+    Ack { leg: LegId, message: Message, flow: Flow },
     /// A response to one of our requests, including a retransmitted 2xx to INVITE (RFC 6026).
     Response { leg: LegId, message: Message },
     /// One of our requests got no final response (section 8.1.3.1).

@@ -139,7 +139,7 @@ pub enum Event {
     /// An in-dialog request arrived (RFC 3261 section 12.2.2).
     Request { key: ServerKey, message: Message, flow: Flow },
     /// The ACK to a 2xx arrived (section 13.2.2.4). It has no transaction.
-    Ack(Message),
+    Ack { message: Message, flow: Flow },
     /// A response to one of our requests. Every retransmission of a 2xx to INVITE is delivered (RFC 6026).
     Response(Message),
     /// One of our requests got no final response (section 8.1.3.1).

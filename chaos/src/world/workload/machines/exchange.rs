@@ -170,7 +170,9 @@ impl SimulatedCall {
         for next in acts {
             let (wait, event) = match next {
                 Next::Respond(wait, message) => (wait, to_call(Input::Response { leg, message })),
-                Next::Acknowledge(wait, message) => (wait, to_call(Input::Ack { leg, message })),
+                Next::Acknowledge(wait, message) => {
+                    (wait, to_call(Input::Ack { leg, message, flow: self.flow.clone() }))
+                }
                 Next::Request(wait, message) => (wait, self.request(leg, message)),
                 Next::Wake(wait) => (wait, Event::Wake(leg)),
                 Next::Silent(wait) => {

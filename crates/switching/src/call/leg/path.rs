@@ -161,6 +161,17 @@ impl PeerPath {
         self.current.is_guess = false;
     }
 
+    /// Continues on the flow of an ACK from a new connection or NAT mapping, and returns whether it is one. A phone
+    /// without NAT may send from any port, and a dispatcher may pass its ACK to any node.
+    pub(in crate::call) fn follow_ack(&mut self, flow: Flow, ack: &Message) -> bool {
+        let known = &self.current.flow;
+        let has_moved = (flow.node, flow.local, flow.transport) == (known.node, known.local, known.transport)
+            && flow.remote != known.remote
+            && !self.is_teams()
+            && (flow.is_connection() || nat::is_behind_nat(&flow, ack));
+        has_moved.then(|| self.follow(flow)).is_some()
+    }
+
     /// Continues on the flow of the peer's request. Its local address names this node if no path was known, or if
     /// the peer has changed its address family.
     pub(in crate::call) fn follow(&mut self, flow: Flow) {
@@ -206,6 +217,20 @@ mod tests {
             let mut known = PeerPath::new(flow(1), before.into());
             known.follow(flow(2));
             assert_eq!(known.sent_by(), after);
+        }
+    }
+
+    #[test]
+    fn requests_follow_an_ack_from_a_new_nat_mapping() {
+        for (via, follows) in [("10.0.0.7:5060", true), ("192.0.2.1:41000", false)] {
+            let ack = format!(
+                "ACK sip:b SIP/2.0\r\nVia: SIP/2.0/UDP {via};branch=z9hG4bK1;rport\r\nFrom: <sip:1@a>;tag=a\r\n\
+                 To: <sip:2@b>;tag=b\r\nCall-ID: c1\r\nCSeq: 2 ACK\r\n\r\n"
+            );
+            let moved = Flow { remote: "192.0.2.1:41000".parse().unwrap(), ..flow(0) };
+            let mut known = PeerPath::new(flow(0), "192.0.2.9:5060".into());
+            known.follow_ack(moved.clone(), &Message::parse(ack.into()).unwrap());
+            assert_eq!(*known.flow() == moved, follows, "{via}");
         }
     }
 }

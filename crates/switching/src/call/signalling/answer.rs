@@ -304,16 +304,26 @@ impl Call {
     }
 
     /// Handles the ACK for our 2xx. With a delayed offer it carries the SDP answer that the other leg is waiting for.
-    pub(in crate::call) fn on_ack(&mut self, now: Now, id: LegId, message: &Message) {
+    pub(in crate::call) fn on_ack(
+        &mut self,
+        now: Now,
+        id: LegId,
+        message: &Message,
+        flow: tandem_state::Flow,
+    ) {
         let peer = self.legs.peer_of(id);
         let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.matches_dialog(message)) else { return };
         let is_first = leg.acks.is_required();
         if !leg.acks.receive(message) {
             return;
         }
+        let has_moved = leg.dialog.route_set.is_empty() && leg.path.follow_ack(flow, message);
         if let Stage::ByeAfterAck { cause } = *leg.dialog.stage() {
             self.legs.send_bye(id, cause);
             return self.legs.complete_if_done();
+        }
+        if has_moved && self.legs.is_answered() {
+            self.checkpoint(None);
         }
         self.offers.end_exchange(id);
         if id == self.legs.caller.id && self.legs.is_in_flow() {

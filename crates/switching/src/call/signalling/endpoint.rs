@@ -13,7 +13,7 @@ impl OwnsDialogs for Call {
         let leg = LegId::from(dialog);
         match event {
             Event::Request { key, message, flow } => Input::Request { leg, key, message, flow },
-            Event::Ack(message) => Input::Ack { leg, message },
+            Event::Ack { message, flow } => Input::Ack { leg, message, flow },
             Event::Response(message) => Input::Response { leg, message },
             Event::RequestTimeout { method, cseq } => Input::RequestTimeout { leg, method, cseq },
             Event::TransportError { method, cseq } => Input::TransportError { leg, method, cseq },

@@ -419,7 +419,8 @@ impl Harness {
         }
         let Some(message) = self.phones[at].try_request(method, words) else { return false };
         if method == "ACK" && !words.has("transaction") {
-            self.input(Input::Ack { leg, message });
+            let flow = self.flow(&self.phones[at]);
+            self.input(Input::Ack { leg, message, flow });
             return true;
         }
         let (key, flow) = (ServerKey::of(&message), self.flow(&self.phones[at]));
