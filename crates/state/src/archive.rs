@@ -20,7 +20,8 @@ subject_tables! {
     pub struct Archive {
         stored {
             /// The heads of the streams.
-            8 heads: OrdMap<Stream, StreamHead> => Owner::Provider,
+            8 heads: OrdMap<Stream, StreamHead> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster");
         }
         head {
             /// The log position of the first restore or forced quorum. The lost cluster may have used later positions, and

@@ -97,23 +97,46 @@ subject_tables! {
     pub struct Billing {
         stored {
             /// The accounts of the tenants that are charged for calls.
-            12 accounts: OrdMap<TenantId, Account> => Owner::Key(|tenant| tenant),
+            12 accounts: OrdMap<TenantId, Account> =>
+                Owner::Key(|tenant| tenant),
+                Bound::Rule("a tenant has one row"),
+                Travel::ArchiveAndTrash(Restore::Current);
             /// The cost of all tenants' calls together, by currency. Spend caps apply to it.
-            15 provider_spend: OrdMap<String, Spend> => Owner::Provider,
+            15 provider_spend: OrdMap<String, Spend> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is the provider's");
             /// The recurring fees of the running month, other than those of the tenants' own plans.
-            19 meters: OrdMap<MeterKey, Meter> => Owner::Key(|tenant| (tenant, TenantId(0), FeeItem::FIRST)),
+            19 meters: OrdMap<MeterKey, Meter> =>
+                Owner::Key(|tenant| (tenant, TenantId(0), FeeItem::FIRST)),
+                Bound::Follows(Share::Numbers),
+                Travel::Archive(Restore::Current, "the restore of a resource makes or brings its row");
             /// The unpaid invoices, by tenant and invoice number.
-            20 receivables: OrdMap<(TenantId, String), Receivable> => Owner::Key(|tenant| (tenant, String::new())),
+            20 receivables: OrdMap<(TenantId, String), Receivable> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Rule("a tenant has one row for each day or invoice"),
+                Travel::ArchiveAndTrash(Restore::Current);
             /// The deleted tenants that had an account.
-            47 former_tenants: OrdMap<TenantId, FormerTenant> => Owner::Provider,
+            47 former_tenants: OrdMap<TenantId, FormerTenant> =>
+                Owner::Provider, Bound::Rule("a tenant has one row"), Travel::Stays("it is the provider's");
             /// The part of each invoice that write-offs and adjustments have settled, by its number.
-            48 written_off: OrdMap<String, Money> => Owner::Provider,
+            48 written_off: OrdMap<String, Money> =>
+                Owner::Provider,
+                Bound::Rule("a tenant has one row for each day or invoice"),
+                Travel::Archive(Restore::Untouched, "the rows outlive their tenant");
             /// The first day that is not closed, by the seller that has closed it and by issuer, or "" for all.
-            64 closed_books: OrdMap<(TenantId, String), Day> => Owner::Key(|seller| (seller, String::new())),
+            64 closed_books: OrdMap<(TenantId, String), Day> =>
+                Owner::Key(|seller| (seller, String::new())),
+                Bound::Rule("a seller has one row for each issuer"),
+                Travel::ArchiveAndTrash(Restore::Merged);
             /// The sums and stubs of the invoices that are in bundles. They outlive their tenant.
-            79 sealed: OrdMap<TenantId, std::sync::Arc<SealedInvoices>> => Owner::Provider,
+            79 sealed: OrdMap<TenantId, std::sync::Arc<SealedInvoices>> =>
+                Owner::Provider,
+                Bound::Rule("a tenant has one row for each day or invoice"),
+                Travel::Stays("the rows of a bundle travel like those in the state");
             /// The credit that each node may spend without a quorum. A row outlives its node.
-            82 allowances: OrdMap<(TenantId, NodeId), NodeAllowance> => Owner::Key(|tenant| (tenant, NodeId(0))),
+            82 allowances: OrdMap<(TenantId, NodeId), NodeAllowance> =>
+                Owner::Key(|tenant| (tenant, NodeId(0))),
+                Bound::Rule("a tenant has one row for each node"),
+                Travel::Stays("it is about this cluster");
         }
         derived {
             /// The credit reserved for active calls, by tenant, paying number and initiator.

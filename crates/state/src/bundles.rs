@@ -42,7 +42,10 @@ subject_tables! {
     pub struct Bundles {
         stored {
             /// A bundle outlives its tenant, which can return from the trash.
-            76 all: BundleTable => Owner::Provider,
+            76 all: BundleTable =>
+                Owner::Provider,
+                Bound::Follows(Share::Recordings),
+                Travel::Stays("the rows of a bundle travel like those in the state");
         }
         derived {
             /// The bundles of each mailbox, except those that were deleted with it.

@@ -65,15 +65,28 @@ subject_tables! {
     /// The replicated call tables. Rows are shared and keys are inline, because every call copies tree nodes of each table.
     pub struct Calls {
         stored {
-            4 active: SharedRows<CallId, Call> => Owner::Row(|call| Some(call.tenant)),
+            4 active: SharedRows<CallId, Call> =>
+                Owner::Row(|call| Some(call.tenant)),
+                Bound::Share(Share::Calls),
+                Travel::Stays("pending work finishes where it is");
             /// The legs of the active calls.
-            5 legs: SharedRows<LegId, LegRecord> => Owner::Call,
+            5 legs: SharedRows<LegId, LegRecord> =>
+                Owner::Call, Bound::Follows(Share::Calls), Travel::Stays("pending work finishes where it is");
             /// The last caller for whom each extension has rung.
-            59 last_callers: OrdMap<(TenantId, String), String> => Owner::Key(|tenant| (tenant, String::new())),
+            59 last_callers: OrdMap<(TenantId, String), String> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::Extensions),
+                Travel::Archive(Restore::Backup, "the rows count for a short time");
             /// The PSTN caller of each extension's latest call.
-            100 last_parties: OrdMap<(TenantId, String), String> => Owner::Key(|tenant| (tenant, String::new())),
+            100 last_parties: OrdMap<(TenantId, String), String> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::Extensions),
+                Travel::Archive(Restore::Backup, "the rows count for a short time");
             /// See [`Calls::tenure_of`].
-            56 tenures: OrdMap<(TenantId, String), crate::ClusterTime> => Owner::Key(|tenant| (tenant, String::new())),
+            56 tenures: OrdMap<(TenantId, String), crate::ClusterTime> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::Extensions),
+                Travel::ArchiveAndTrash(Restore::Backup);
         }
         derived {
             /// Callers' legs by the Call-ID of their INVITEs.

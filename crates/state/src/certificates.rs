@@ -39,13 +39,21 @@ subject_tables! {
     /// The replicated tables of ACME.
     pub struct Certificates {
         stored {
-            90 by_name: OrdMap<CertificateKey, ManagedCertificate> => Owner::Key(|tenant| (tenant, String::new())),
+            90 by_name: OrdMap<CertificateKey, ManagedCertificate> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Share(Share::Certificates),
+                Travel::ArchiveAndTrash(Restore::Backup);
             /// Each node's settings, with the log position at which it announced them.
-            92 announced: OrdMap<NodeId, (u64, Arc<AcmeSettings>)> => Owner::Provider,
+            92 announced: OrdMap<NodeId, (u64, Arc<AcmeSettings>)> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("each cluster has its own account at a CA");
             /// The tenants' orders of the last week, by a rising number.
-            93 orders: OrdMap<u64, PlacedOrder> => Owner::Provider,
+            93 orders: OrdMap<u64, PlacedOrder> =>
+                Owner::Provider,
+                Bound::Rule("the orders of all tenants have a limit, and are forgotten after a week"),
+                Travel::Stays("each cluster has its own account at a CA");
             /// The cluster's account, by the URL of its directory. There is at most one.
-            83 accounts: OrdMap<String, AcmeAccount> => Owner::Provider,
+            83 accounts: OrdMap<String, AcmeAccount> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("each cluster has its own account at a CA");
         }
     }
 }

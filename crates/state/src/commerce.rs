@@ -87,19 +87,42 @@ subject_tables! {
     /// The replicated tables of commerce.
     pub struct Commerce {
         stored {
-            23 orders: Records<Order> => Owner::Key(|tenant| (tenant, 0)),
+            23 orders: Records<Order> =>
+                Owner::Key(|tenant| (tenant, 0)),
+                Bound::Rule("a tenant has few pending orders, ports and payments"),
+                Travel::ArchiveAndTrash(Restore::Merged);
             /// The credit that pending orders and port orders have reserved, by payer.
-            24 holds: OrdMap<TenantId, Money> => Owner::Key(|tenant| tenant),
-            25 ports: Records<PortOrder> => Owner::Key(|tenant| (tenant, 0)),
-            26 payments: Records<Payment> => Owner::Key(|tenant| (tenant, 0)),
+            24 holds: OrdMap<TenantId, Money> =>
+                Owner::Key(|tenant| tenant),
+                Bound::Rule("a tenant has one row"),
+                Travel::Stays("pending work finishes where it is");
+            25 ports: Records<PortOrder> =>
+                Owner::Key(|tenant| (tenant, 0)),
+                Bound::Rule("a tenant has few pending orders, ports and payments"),
+                Travel::ArchiveAndTrash(Restore::Merged);
+            26 payments: Records<Payment> =>
+                Owner::Key(|tenant| (tenant, 0)),
+                Bound::Rule("a tenant has few pending orders, ports and payments"),
+                Travel::Archive(Restore::Untouched, "the rows outlive their tenant");
             /// The payments by their gateways' IDs.
-            27 payment_references: OrdMap<String, (TenantId, u64)> => Owner::Row(|(tenant, _)| Some(*tenant)),
-            28 customers: OrdMap<TenantId, Customer> => Owner::Key(|tenant| tenant),
+            27 payment_references: OrdMap<String, (TenantId, u64)> =>
+                Owner::Row(|(tenant, _)| Some(*tenant)),
+                Bound::Rule("a tenant has few pending orders, ports and payments"),
+                Travel::ArchiveAndTrash(Restore::Current);
+            28 customers: OrdMap<TenantId, Customer> =>
+                Owner::Key(|tenant| tenant),
+                Bound::Rule("a tenant has one row"),
+                Travel::ArchiveAndTrash(Restore::Current);
             /// The imported bank transfers of the provider and of each reseller.
             50 transfers: OrdMap<bank::TransferKey, Arc<bank::BankTransfer>> =>
                 Owner::Key(|owner| (owner, String::new(), 0)),
+                Bound::Rule("only staff import them, and a reseller keeps a limited number"),
+                Travel::ArchiveAndTrash(Restore::Merged);
             /// The saved mappings of the provider and of each reseller, by the source of the files.
-            60 import_maps: OrdMap<(TenantId, String), Vec<String>> => Owner::Key(|owner| (owner, String::new())),
+            60 import_maps: OrdMap<(TenantId, String), Vec<String>> =>
+                Owner::Key(|owner| (owner, String::new())),
+                Bound::Rule("only staff import them, and a reseller keeps a limited number"),
+                Travel::ArchiveAndTrash(Restore::Merged);
         }
         head {
             /// The last ID of an order, port order, payment or task.

@@ -14,7 +14,10 @@ subject_tables! {
     pub struct Counterparts {
         stored {
             /// The counterparts whose last exchange failed.
-            30 errors: OrdMap<Counterpart, CounterpartError> => Owner::Key(Counterpart::first),
+            30 errors: OrdMap<Counterpart, CounterpartError> =>
+                Owner::Key(Counterpart::first),
+                Bound::Follows(Share::Flows),
+                Travel::Stays("deliveries refer to this cluster's events and CDR numbers");
         }
     }
 }

@@ -33,8 +33,10 @@ subject_tables! {
     pub struct Crms {
         stored {
             /// The last live event that a CRM has received for a call that is not logged yet.
-            39 announced: OrdMap<(TenantId, String, CallId), CallStage>
-                => Owner::Key(|tenant| (tenant, String::new(), CallId(0))),
+            39 announced: OrdMap<(TenantId, String, CallId), CallStage> =>
+                Owner::Key(|tenant| (tenant, String::new(), CallId(0))),
+                Bound::Follows(Share::Calls),
+                Travel::Stays("pending work finishes where it is");
         }
         derived {
             /// Each tenant's contacts by number.

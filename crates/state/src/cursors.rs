@@ -28,7 +28,10 @@ subject_tables! {
     pub struct Cursors {
         stored {
             /// By counterpart and the number of the range, which is 0 except for a replay.
-            91 ranges: OrdMap<(Counterpart, u64), Cursor> => Owner::Key(|tenant| (Counterpart::first(tenant), 0)),
+            91 ranges: OrdMap<(Counterpart, u64), Cursor> =>
+                Owner::Key(|tenant| (Counterpart::first(tenant), 0)),
+                Bound::Rule("a CRM has one row, and a webhook one more for each of its few replays"),
+                Travel::Stays("deliveries refer to this cluster's events and CDR numbers");
         }
     }
 }

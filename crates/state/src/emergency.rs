@@ -24,10 +24,15 @@ subject_tables! {
     /// The replicated tables of emergency calls.
     pub struct Emergency {
         stored {
-            80 calls: RecentCalls => Owner::Key(|tenant| (tenant, CallId(0))),
+            80 calls: RecentCalls =>
+                Owner::Key(|tenant| (tenant, CallId(0))),
+                Bound::Rule("emergency calls are never refused, and are forgotten after an hour"),
+                Travel::Stays("pending work finishes where it is");
             /// The registration of each DID's address, by tenant and DID.
-            84 addresses: OrdMap<(TenantId, String), registration::AddressRegistration>
-                => Owner::Key(|tenant| (tenant, String::new())),
+            84 addresses: OrdMap<(TenantId, String), registration::AddressRegistration> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::Numbers),
+                Travel::Archive(Restore::Backup, "the restore of a resource makes or brings its row");
         }
     }
 }

@@ -27,8 +27,10 @@ subject_tables! {
     pub struct Identities {
         stored {
             /// The links between users and their accounts at identity providers.
-            33 links: OrdMap<IdentityKey, String>
-                => Owner::Key(|tenant| (tenant, String::new(), LinkEnd::User(String::new()))),
+            33 links: OrdMap<IdentityKey, String> =>
+                Owner::Key(|tenant| (tenant, String::new(), LinkEnd::User(String::new()))),
+                Bound::Follows(Share::Users),
+                Travel::ArchiveAndTrash(Restore::Backup);
         }
     }
 }

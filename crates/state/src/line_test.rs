@@ -26,7 +26,10 @@ subject_tables! {
     pub struct LineTests {
         stored {
             /// The test links, with their results.
-            72 by_id: OrdMap<String, Arc<LineTest>> => Owner::Row(|link| Some(link.owner)),
+            72 by_id: OrdMap<String, Arc<LineTest>> =>
+                Owner::Row(|link| Some(link.owner)),
+                Bound::Rule("only staff add them, and a reseller has a quota"),
+                Travel::Stays("it is the provider's");
         }
     }
 }

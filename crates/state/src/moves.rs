@@ -42,11 +42,20 @@ subject_tables! {
     pub struct Moves {
         stored {
             /// The latest move out of this cluster, by the name of the tenant or reseller.
-            97 departures: OrdMap<String, Arc<Departure>> => Owner::Provider,
+            97 departures: OrdMap<String, Arc<Departure>> =>
+                Owner::Provider,
+                Bound::Rule("only operators move tenants, and a move has one row"),
+                Travel::Stays("it is about this cluster");
             /// The items that the new cluster has not confirmed, by the departure and a sequence number without gaps.
-            98 backlog: OrdMap<(String, u64), Arc<Late>> => Owner::Provider,
+            98 backlog: OrdMap<(String, u64), Arc<Late>> =>
+                Owner::Provider,
+                Bound::Rule("at BACKLOG_MAX, a moving tenant gets no further calls, SMS or payments"),
+                Travel::Stays("it is about this cluster");
             /// The moves into this cluster, by their IDs.
-            99 arrivals: OrdMap<u64, Arrival> => Owner::Provider,
+            99 arrivals: OrdMap<u64, Arrival> =>
+                Owner::Provider,
+                Bound::Rule("only operators move tenants, and a move has one row"),
+                Travel::Stays("it is about this cluster");
         }
     }
 }

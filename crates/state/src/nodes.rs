@@ -36,15 +36,22 @@ subject_tables! {
     pub struct Nodes {
         stored {
             /// Members and former members that still have calls or bindings.
-            1 records: OrdMap<NodeId, NodeRecord> => Owner::Provider,
+            1 records: OrdMap<NodeId, NodeRecord> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster");
             /// One record for each node.
-            2 leases: OrdMap<NodeId, LeaseRecord> => Owner::Provider,
+            2 leases: OrdMap<NodeId, LeaseRecord> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster");
             /// Floating SIP addresses, which move to another node when their holder fails.
-            9 service_addresses: OrdMap<IpAddr, ServiceAddress> => Owner::Provider,
+            9 service_addresses: OrdMap<IpAddr, ServiceAddress> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster");
             /// Recent outcomes per node, so that a retried command applies only once.
-            6 windows: OrdMap<NodeId, DedupWindow> => Owner::Provider,
+            6 windows: OrdMap<NodeId, DedupWindow> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster");
             /// Idempotency keys, kept for 24 h for API clients and for ten minutes for nodes.
-            7 idempotency: OrdMap<(Principal, String), CachedOutcome> => Owner::Provider,
+            7 idempotency: OrdMap<(Principal, String), CachedOutcome> =>
+                Owner::Provider,
+                Bound::Share(Share::IdempotencyKeys),
+                Travel::Stays("it is about this cluster");
         }
         derived {
             /// Idempotency keys by expiry, for `Tick`.

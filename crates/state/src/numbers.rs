@@ -25,11 +25,18 @@ subject_tables! {
     pub struct Numbers {
         stored {
             /// The numbers that were ordered, ported or released.
-            21 held: OrdMap<String, inventory::HeldNumber> => Owner::Provider,
+            21 held: OrdMap<String, inventory::HeldNumber> =>
+                Owner::Provider,
+                Bound::Follows(Share::Numbers),
+                Travel::Archive(Restore::Untouched, "the rows outlive their tenant");
             /// The ends of ageing periods. A row whose number has changed since is ignored.
-            22 aging: OrdMap<(ClusterTime, String), ()> => Owner::Provider,
+            22 aging: OrdMap<(ClusterTime, String), ()> =>
+                Owner::Provider, Bound::Follows(Share::Numbers), Travel::Stays("it is the provider's");
             /// The log position at which each DID was added.
-            81 added_at: OrdMap<String, u64> => Owner::Provider,
+            81 added_at: OrdMap<String, u64> =>
+                Owner::Provider,
+                Bound::Follows(Share::Numbers),
+                Travel::Archive(Restore::Backup, "the restore of a DID makes its row");
         }
     }
 }

@@ -28,11 +28,16 @@ subject_tables! {
     pub struct ObjectStores {
         stored {
             /// The files that have an object in a bucket.
-            65 moved_files: MovedFiles => Owner::Provider,
+            65 moved_files: MovedFiles =>
+                Owner::Provider,
+                Bound::Follows(Share::Recordings),
+                Travel::Stays("it is about this cluster's buckets");
             /// The totals and backups of each object store, by its name.
-            66 contents: OrdMap<String, Arc<StoreContents>> => Owner::Provider,
+            66 contents: OrdMap<String, Arc<StoreContents>> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster's buckets");
             /// The stores, by name, in which a node may have segments of its archive.
-            78 history_folders: OrdMap<(String, NodeId), ()> => Owner::Provider,
+            78 history_folders: OrdMap<(String, NodeId), ()> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster");
         }
     }
 }

@@ -34,9 +34,15 @@ subject_tables! {
     pub struct Outbox {
         stored {
             /// Sorted by kind, so that each job reads only its own. A task at a supplier can outlive its tenant.
-            95 tasks: OrdMap<Task, TaskStatus> => Owner::Provider,
+            95 tasks: OrdMap<Task, TaskStatus> =>
+                Owner::Provider,
+                Bound::Rule("transcripts and notices have shares, and any other task belongs to one record"),
+                Travel::Stays("pending work finishes where it is");
             /// The items that webhooks, CRMs and CDR feeds have refused, by ID.
-            96 skipped: OrdMap<u64, Skipped> => Owner::Row(|one| Some(one.receiver.tenant)),
+            96 skipped: OrdMap<u64, Skipped> =>
+                Owner::Row(|one| Some(one.receiver.tenant)),
+                Bound::Share(Share::SkippedDeliveries),
+                Travel::Stays("deliveries refer to this cluster's events and CDR numbers");
         }
         derived {
             /// The IDs of each receiver's skipped items.

@@ -48,10 +48,17 @@ subject_tables! {
     pub struct Privacy {
         stored {
             /// The open erasures and the latest completed ones, by ID.
-            61 erasures: OrdMap<u64, Arc<Erasure>> => Owner::Provider,
-            62 streams: OrdMap<Stream, StreamEdits> => Owner::Provider,
+            61 erasures: OrdMap<u64, Arc<Erasure>> =>
+                Owner::Provider,
+                Bound::Share(Share::ErasuresPerDay),
+                Travel::Stays("an export leaves out erased data");
+            62 streams: OrdMap<Stream, StreamEdits> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster");
             /// The cost of the expired CDRs, by payer. Reconciliation starts from these sums.
-            63 expired_costs: OrdMap<TenantId, Money> => Owner::Provider,
+            63 expired_costs: OrdMap<TenantId, Money> =>
+                Owner::Provider,
+                Bound::Rule("a tenant has one row"),
+                Travel::Stays("an import sums the cost of expired CDRs");
         }
     }
 }

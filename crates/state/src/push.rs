@@ -28,8 +28,10 @@ subject_tables! {
     pub struct Push {
         stored {
             /// The phones that a push notification can wake, by the keys of their bindings.
-            46 bindings: OrdMap<BindingRow, PushBinding>
-                => Owner::Key(|tenant| (tenant, String::new(), BindingKey::FIRST)),
+            46 bindings: OrdMap<BindingRow, PushBinding> =>
+                Owner::Key(|tenant| (tenant, String::new(), BindingKey::FIRST)),
+                Bound::Follows(Share::Extensions),
+                Travel::Stays("phones register again");
         }
     }
 }

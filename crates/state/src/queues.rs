@@ -40,16 +40,30 @@ subject_tables! {
     pub struct Queues {
         stored {
             /// Agent status, by tenant and extension.
-            16 agents: OrdMap<(TenantId, String), Agent> => Owner::Key(|tenant| (tenant, String::new())),
+            16 agents: OrdMap<(TenantId, String), Agent> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::Extensions),
+                Travel::ArchiveAndTrash(Restore::Backup);
             /// Hourly queue and agent statistics, by tenant and start of the hour.
-            17 statistics: OrdMap<(TenantId, ClusterTime, StatsSubject), QueueStats>
-                => Owner::Key(|tenant| (tenant, ClusterTime(0), StatsSubject::FIRST)),
+            17 statistics: OrdMap<(TenantId, ClusterTime, StatsSubject), QueueStats> =>
+                Owner::Key(|tenant| (tenant, ClusterTime(0), StatsSubject::FIRST)),
+                Bound::Follows(Share::Queues),
+                Travel::ArchiveAndTrash(Restore::Backup);
             /// The records of the queue log that are not in the archive yet.
-            67 open: OrdMap<log::OpenKey, log::QueueRecord> => Owner::Key(|tenant| (tenant, ClusterTime(0), 0)),
+            67 open: OrdMap<log::OpenKey, log::QueueRecord> =>
+                Owner::Key(|tenant| (tenant, ClusterTime(0), 0)),
+                Bound::Rule("a queue call stays for 15 minutes, and other records until the next tick"),
+                Travel::ArchiveAndTrash(Restore::Backup);
             /// The mailed reports, by tenant and user.
-            68 report_mails: OrdMap<(TenantId, String), ReportMail> => Owner::Key(|tenant| (tenant, String::new())),
+            68 report_mails: OrdMap<(TenantId, String), ReportMail> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::Users),
+                Travel::ArchiveAndTrash(Restore::Backup);
             /// The wallboard's display links, by tenant and ID.
-            69 displays: OrdMap<(TenantId, String), DisplayLink> => Owner::Key(|tenant| (tenant, String::new())),
+            69 displays: OrdMap<(TenantId, String), DisplayLink> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Rule("a tenant has at most DISPLAYS_MAX"),
+                Travel::Archive(Restore::Backup, "the rows are credentials");
         }
         derived {
             /// Waiting callers that are not currently offered to an agent, by tenant, queue and position.

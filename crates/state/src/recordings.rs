@@ -21,7 +21,10 @@ subject_tables! {
     pub struct Recordings {
         stored {
             /// Recorded milliseconds, by tenant and day since the Unix epoch.
-            18 daily_ms: OrdMap<(TenantId, u64), u64> => Owner::Key(|tenant| (tenant, 0)),
+            18 daily_ms: OrdMap<(TenantId, u64), u64> =>
+                Owner::Key(|tenant| (tenant, 0)),
+                Bound::Rule("a tenant has one row for each day or invoice"),
+                Travel::ArchiveAndTrash(Restore::Backup);
         }
         derived {
             /// The calls that are being recorded.

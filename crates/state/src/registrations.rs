@@ -35,19 +35,33 @@ subject_tables! {
     pub struct Registrations {
         stored {
             /// By tenant, extension and key.
-            3 bindings: SharedRows<BindingRow, Binding>
-                => Owner::Key(|tenant| (tenant, String::new(), BindingKey::FIRST)),
+            3 bindings: SharedRows<BindingRow, Binding> =>
+                Owner::Key(|tenant| (tenant, String::new(), BindingKey::FIRST)),
+                Bound::Follows(Share::Extensions),
+                Travel::Stays("phones register again");
             /// Recent failed authentications, by source address and user.
-            10 failures: OrdMap<AuthFailureKey, AuthFailure> => Owner::Row(|failure| failure.report.tenant),
+            10 failures: OrdMap<AuthFailureKey, AuthFailure> =>
+                Owner::Row(|failure| failure.report.tenant),
+                Bound::Rule("failed authentications expire, and cause bans"),
+                Travel::Stays("phones register again");
             /// Hosts with recent failed logins, including banned hosts.
-            11 failing_hosts: OrdMap<IpAddr, FailingHost> => Owner::Provider,
+            11 failing_hosts: OrdMap<IpAddr, FailingHost> =>
+                Owner::Provider,
+                Bound::Rule("failed authentications expire, and cause bans"),
+                Travel::Stays("it is about this cluster");
             /// For a lost node: the tenant and extension from which on its bindings have yet to be shortened.
-            77 unshortened: OrdMap<NodeId, (TenantId, String)> => Owner::Provider,
+            77 unshortened: OrdMap<NodeId, (TenantId, String)> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster");
             /// The binding that a PBX has lost with a node, until the PBX registers again.
-            94 lost_pbxs: OrdMap<(TenantId, String), NewBinding> => Owner::Key(|tenant| (tenant, String::new())),
+            94 lost_pbxs: OrdMap<(TenantId, String), NewBinding> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::Extensions),
+                Travel::Stays("phones register again");
             /// The results of phone tests, by tenant, model and firmware.
-            52 verdicts: OrdMap<verdicts::VerdictKey, verdicts::PhoneVerdict>
-                => Owner::Key(|tenant| (tenant, String::new(), String::new())),
+            52 verdicts: OrdMap<verdicts::VerdictKey, verdicts::PhoneVerdict> =>
+                Owner::Key(|tenant| (tenant, String::new(), String::new())),
+                Bound::Rule("a tenant has at most VERDICTS_MAX"),
+                Travel::Stays("phones are tested again");
         }
         derived {
             /// Bindings by coarse expiry, for `Tick`.

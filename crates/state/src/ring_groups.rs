@@ -22,10 +22,15 @@ subject_tables! {
     pub struct RingGroups {
         stored {
             /// The groups that a member is logged out of, by tenant and member.
-            57 logouts: OrdMap<(TenantId, String), BTreeSet<String>>
-                => Owner::Key(|tenant| (tenant, String::new())),
+            57 logouts: OrdMap<(TenantId, String), BTreeSet<String>> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::RingGroups),
+                Travel::ArchiveAndTrash(Restore::Backup);
             /// The number of turns that a rotating group has passed, by tenant and name.
-            58 rotations: OrdMap<(TenantId, String), u64> => Owner::Key(|tenant| (tenant, String::new())),
+            58 rotations: OrdMap<(TenantId, String), u64> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::RingGroups),
+                Travel::ArchiveAndTrash(Restore::Backup);
         }
     }
 }

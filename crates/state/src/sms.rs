@@ -55,17 +55,35 @@ subject_tables! {
     pub struct Sms {
         stored {
             /// The outbound messages that have no final state yet.
-            43 outbound: OrdMap<MessageId, Arc<OutboundSms>> => Owner::Row(|sms| Some(sms.tenant)),
+            43 outbound: OrdMap<MessageId, Arc<OutboundSms>> =>
+                Owner::Row(|sms| Some(sms.tenant)),
+                Bound::Rule("a tenant queues at most QUEUED_PER_TENANT_MAX, and has a daily limit"),
+                Travel::Stays("pending work finishes where it is");
             /// The parts of incomplete inbound messages.
-            44 fragments: OrdMap<FragmentKey, Fragments> => Owner::Row(|fragments| Some(fragments.tenant)),
+            44 fragments: OrdMap<FragmentKey, Fragments> =>
+                Owner::Row(|fragments| Some(fragments.tenant)),
+                Bound::Share(Share::IncompleteSms),
+                Travel::Stays("pending work finishes where it is");
             /// The parts that each tenant has sent: the UTC day, counted from the Unix epoch, and that day's parts.
-            45 daily_parts: OrdMap<TenantId, (u64, u32)> => Owner::Key(|tenant| tenant),
+            45 daily_parts: OrdMap<TenantId, (u64, u32)> =>
+                Owner::Key(|tenant| tenant),
+                Bound::Rule("a tenant has one row"),
+                Travel::ArchiveAndTrash(Restore::Backup);
             /// Recent inbound messages and parts, by gateway and fingerprint: their time and session.
-            53 seen: OrdMap<(String, String), (ClusterTime, u64)> => Owner::Provider,
+            53 seen: OrdMap<(String, String), (ClusterTime, u64)> =>
+                Owner::Provider,
+                Bound::Follows(Share::InboundSmsPerMinute),
+                Travel::Stays("it is the provider's");
             /// Receipts that have overtaken the commit of their message's reference, by gateway and reference.
-            54 early_receipts: OrdMap<(String, String), (ClusterTime, ReceiptResult)> => Owner::Provider,
+            54 early_receipts: OrdMap<(String, String), (ClusterTime, ReceiptResult)> =>
+                Owner::Provider,
+                Bound::Rule("a tenant queues at most QUEUED_PER_TENANT_MAX, and has a daily limit"),
+                Travel::Stays("it is the provider's");
             /// The parts that each tenant has received: the minute since the Unix epoch, and that minute's parts.
-            85 received_parts: OrdMap<TenantId, (u64, u32)> => Owner::Key(|tenant| tenant),
+            85 received_parts: OrdMap<TenantId, (u64, u32)> =>
+                Owner::Key(|tenant| tenant),
+                Bound::Rule("a tenant has one row"),
+                Travel::Stays("the rows last for a short time");
         }
         derived {
             /// The messages that are queued or being sent, by gateway, tenant and age.

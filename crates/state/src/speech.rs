@@ -24,7 +24,10 @@ subject_tables! {
     pub struct Speech {
         stored {
             /// The transcripts of voicemail messages and recordings.
-            36 transcripts: Transcripts => Owner::Key(AudioKey::first),
+            36 transcripts: Transcripts =>
+                Owner::Key(AudioKey::first),
+                Bound::Follows(Share::Recordings),
+                Travel::Archive(Restore::Backup, "the restore of a resource makes or brings its row");
         }
     }
 }

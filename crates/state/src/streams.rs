@@ -28,7 +28,8 @@ subject_tables! {
     pub struct AudioStreams {
         stored {
             /// The audio streams of active calls.
-            34 active: OrdMap<StreamKey, Arc<CallStream>> => Owner::Call,
+            34 active: OrdMap<StreamKey, Arc<CallStream>> =>
+                Owner::Call, Bound::Follows(Share::Calls), Travel::Stays("pending work finishes where it is");
         }
     }
 }

@@ -43,9 +43,11 @@ subject_tables! {
     pub struct Survival {
         stored {
             /// Has a row while the mode is allowed.
-            70 setting: OrdMap<u64, ()> => Owner::Provider,
+            70 setting: OrdMap<u64, ()> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster");
             /// A row outlives its node, whose journal may still be salvaged.
-            71 progress: OrdMap<NodeId, Progress> => Owner::Provider,
+            71 progress: OrdMap<NodeId, Progress> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is about this cluster");
         }
     }
 }

@@ -9,6 +9,7 @@ mod ord_map;
 mod shared_rows;
 pub(crate) mod slices;
 mod subject;
+mod terms;
 #[cfg(test)]
 mod tests;
 mod text_key;
@@ -24,6 +25,7 @@ pub(crate) use derived::Counts;
 pub use ord_map::{OrdMap, count_rows_visited};
 pub use shared_rows::SharedRows;
 pub(crate) use subject::{Effect, ResourceChange, Subject};
+pub use terms::{Restore, TableTerms, Travel};
 pub use text_key::TextKey;
 
 /// The state machine version of a new cluster.
@@ -45,6 +47,8 @@ macro_rules! subjects {
         }
 
         impl State {
+            const TABLES: &[&[TableTerms]] = &[$(<$subject>::TABLES),*];
+
             pub(crate) fn subjects(&self) -> impl Iterator<Item = &dyn Subject> {
                 [$(&self.$field as &dyn Subject),*].into_iter()
             }

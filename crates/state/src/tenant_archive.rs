@@ -50,9 +50,15 @@ subject_tables! {
     pub struct Imports {
         stored {
             /// By ID. A row stays, because it says where its tenants and their records are from.
-            86 all: OrdMap<u64, Arc<Import>> => Owner::Provider,
+            86 all: OrdMap<u64, Arc<Import>> =>
+                Owner::Provider,
+                Bound::Rule("only operators import tenants, and an idle import loses its rows"),
+                Travel::Stays("it is about this cluster");
             /// The rows that wait for their installation, as the source has encoded them.
-            87 pending: OrdMap<PendingKey, Arc<[u8]>> => Owner::Provider,
+            87 pending: OrdMap<PendingKey, Arc<[u8]>> =>
+                Owner::Provider,
+                Bound::Rule("only operators import tenants, and an idle import loses its rows"),
+                Travel::Stays("it is about this cluster");
         }
     }
 }

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use tandem_encoding::Record;
 
 use crate::apply::{ApplyStep, Publication};
+use crate::billing::Billing;
 use crate::bounds::{DAY_MS, EXPIRED_PER_TICK_MAX};
 use crate::command::{Command, Principal};
 use crate::config::conditional::{ConditionalChanges, StoredVersion};
@@ -51,9 +52,15 @@ subject_tables! {
     pub struct Trash {
         stored {
             /// By ID, which is also the order of expiry.
-            88 entries: OrdMap<u64, Arc<TrashEntry>> => Owner::Provider,
+            88 entries: OrdMap<u64, Arc<TrashEntry>> =>
+                Owner::Provider,
+                Bound::Share(Share::TrashMb),
+                Travel::Stays("the rows last for a short time");
             /// The resources of the entries.
-            89 items: TrashItems => Owner::Provider,
+            89 items: TrashItems =>
+                Owner::Provider,
+                Bound::Share(Share::TrashMb),
+                Travel::Stays("the rows last for a short time");
         }
         derived {
             by_owner: OrdMap<(TenantId, u64), ()>,
@@ -397,10 +404,9 @@ impl Trash {
 
     /// Takes the account out of the entries of a tenant that has returned from an archive, because its ledger goes on.
     pub(crate) fn forget_account(&mut self, tenant: TenantId) {
-        const ACCOUNTS: u64 = 12;
         for id in self.ids_of(tenant).collect::<Vec<_>>() {
             if let Some(entry) = self.entries.get_mut(&id).filter(|entry| entry.kind == Kind::Tenant) {
-                Arc::make_mut(entry).rows.retain(|(table, _)| *table != ACCOUNTS);
+                Arc::make_mut(entry).rows.retain(|(table, _)| *table != Billing::TABLE.accounts);
             }
         }
     }

@@ -31,13 +31,17 @@ subject_tables! {
     pub struct Trunks {
         stored {
             /// Each trunk's recent call quality, by trunk name.
-            14 health: OrdMap<String, TrunkHealth> => Owner::Provider,
+            14 health: OrdMap<String, TrunkHealth> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is the provider's");
             /// The flow of each trunk's last successful registration, by trunk name.
-            35 registered_flows: OrdMap<String, Flow> => Owner::Provider,
+            35 registered_flows: OrdMap<String, Flow> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is the provider's");
             /// When the last second's calls began on each trunk with `calls_per_second`, oldest first.
-            49 recent_calls: OrdMap<String, Vec<ClusterTime>> => Owner::Provider,
+            49 recent_calls: OrdMap<String, Vec<ClusterTime>> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is the provider's");
             /// Each trunk's last tests, by trunk name.
-            51 tests: OrdMap<String, test_runs::TestHistory> => Owner::Provider,
+            51 tests: OrdMap<String, test_runs::TestHistory> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("it is the provider's");
         }
         derived {
             /// Active calls on each trunk, inbound and outbound together.

@@ -32,7 +32,10 @@ subject_tables! {
     pub struct Webhooks {
         stored {
             /// Each webhook's last deliveries, by its owner and name.
-            32 logs: OrdMap<(TenantId, String), Arc<DeliveryLog>> => Owner::Key(|tenant| (tenant, String::new())),
+            32 logs: OrdMap<(TenantId, String), Arc<DeliveryLog>> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::Webhooks),
+                Travel::Stays("deliveries refer to this cluster's events and CDR numbers");
         }
     }
 }

@@ -31,11 +31,16 @@ subject_tables! {
     pub struct AlertLog {
         stored {
             /// By a number that grows with the log position, so that none is used again after an erasure.
-            73 records: OrdMap<u64, AlertRecord> => Owner::Provider,
+            73 records: OrdMap<u64, AlertRecord> =>
+                Owner::Provider,
+                Bound::Rule("the history of alerts keeps RECORDS_MAX rows for all tenants"),
+                Travel::Stays("each cluster has its own alerts");
             /// By the log position of their command. One that has ended stays until the next is added.
-            74 silences: OrdMap<u64, Silence> => Owner::Provider,
+            74 silences: OrdMap<u64, Silence> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("each cluster has its own alerts");
             /// By kind.
-            75 thresholds: OrdMap<String, Threshold> => Owner::Provider,
+            75 thresholds: OrdMap<String, Threshold> =>
+                Owner::Provider, Bound::Provider, Travel::Stays("each cluster has its own alerts");
         }
     }
 }

@@ -4,12 +4,10 @@
 use std::collections::BTreeSet;
 
 use crate::apply::ApplyStep;
+use crate::commerce::Commerce;
 use crate::config::*;
 use crate::ids::TenantId;
 use crate::tables::{Effect, ResourceChange, State, Subject};
-
-/// The table of payments. From version 5 on they outlive their tenant, like its invoices and its ledger.
-const PAYMENTS: u64 = 26;
 
 /// The part of a change that matters here, noted before the change is made.
 pub(super) enum HoldingChange {
@@ -119,7 +117,8 @@ pub(super) fn follow_resource(state: &mut State, step: &mut ApplyStep<'_>, chang
     if change.removes(Kind::Tenant) {
         let is_removed: fn(u64) -> bool = match legacy::keeps_tenant_rows(state) {
             true => legacy::is_always_removed,
-            false => |table| table != PAYMENTS,
+            // Payments outlive their tenant, like its invoices and its ledger.
+            false => |table| table != Commerce::TABLE.payments,
         };
         state.subjects_mut().1.for_each(|subject| subject.remove_rows_of(change.owner, is_removed));
     }

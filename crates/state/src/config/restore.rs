@@ -9,6 +9,7 @@ use super::{AnyResource, ConfigChange, Extension, Kind, Reference, VoicemailMess
 use crate::apply::{ApplyStep, Publication};
 use crate::commerce::NumberState;
 use crate::event::EventKind;
+use crate::identity::Identities;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::speech::Transcript;
@@ -19,8 +20,6 @@ use crate::trash::{DeletedResource, TrashEntry, TrashItem};
 const CONFLICTS_SHOWN: usize = 100;
 /// How many of the resources that it has left out a reply names.
 const LEFT_OUT_SHOWN: usize = 1_000;
-/// The table of the links of single sign-on. A link without its user would be pruned, so they return last.
-const IDENTITY_LINKS: u64 = 33;
 
 pub(crate) fn restore(
     state: &mut State,
@@ -166,7 +165,7 @@ fn check_inventory(state: &State, owner: TenantId, item: &TrashItem) -> Result<(
 fn prepare(state: &mut State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<(), Refusal> {
     if entry.kind == Kind::Tenant {
         state.common.index.by_name.insert(entry.key.clone(), entry.owner);
-        insert_rows(state, entry, |table| table != IDENTITY_LINKS)?;
+        insert_rows(state, entry, |table| table != Identities::TABLE.links)?;
         state.billing.reopen_account(entry.owner);
         state.commerce.forget_cards(entry.owner);
     }
@@ -197,7 +196,8 @@ fn finish(state: &mut State, entry: &TrashEntry, items: &[&TrashItem]) -> Result
             state.numbers.hold_number(&state.common, number, in_service, entry.owner).order = former.order;
         }
     }
-    insert_rows(state, entry, |table| table == IDENTITY_LINKS)
+    // A link of single sign-on without its user would be pruned, so the links return last.
+    insert_rows(state, entry, |table| table == Identities::TABLE.links)
 }
 
 fn insert_rows(state: &mut State, entry: &TrashEntry, is_due: fn(u64) -> bool) -> Result<(), Refusal> {

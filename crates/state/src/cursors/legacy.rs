@@ -16,7 +16,7 @@ crate::before_version! { 5:
     pub(super) fn has_separate_cursors;
 }
 
-const COMMON_TABLE: u64 = 91;
+const COMMON_TABLE: u64 = super::Cursors::TABLE.ranges;
 
 /// The cursors in the tables of a snapshot before version 5.
 #[derive(Debug, Default)]

@@ -42,13 +42,20 @@ subject_tables! {
     /// The replicated tables of the chat.
     pub struct Chat {
         stored {
-            40 conversations: OrdMap<(TenantId, ConversationKey), Conversation>
-                => Owner::Key(|tenant| (tenant, ConversationKey::FIRST)),
+            40 conversations: OrdMap<(TenantId, ConversationKey), Conversation> =>
+                Owner::Key(|tenant| (tenant, ConversationKey::FIRST)),
+                Bound::Rule("a tenant has at most CONVERSATIONS_MAX"),
+                Travel::ArchiveAndTrash(Restore::Merged);
             /// By tenant, extension and conversation.
-            41 memberships: OrdMap<(TenantId, String, ConversationKey), Membership>
-                => Owner::Key(|tenant| (tenant, String::new(), ConversationKey::FIRST)),
+            41 memberships: OrdMap<(TenantId, String, ConversationKey), Membership> =>
+                Owner::Key(|tenant| (tenant, String::new(), ConversationKey::FIRST)),
+                Bound::Follows(Share::Extensions),
+                Travel::ArchiveAndTrash(Restore::Merged);
             /// By tenant and extension.
-            42 senders: OrdMap<(TenantId, String), RateWindow> => Owner::Key(|tenant| (tenant, String::new())),
+            42 senders: OrdMap<(TenantId, String), RateWindow> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Follows(Share::Extensions),
+                Travel::Stays("the rows last for a short time");
         }
     }
 }

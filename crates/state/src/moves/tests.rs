@@ -554,7 +554,7 @@ fn a_used_tenant_moves_whole() {
     world.reach(MovePhase::Moved);
     assert!(world.new.is_active());
     // The log positions of DIDs become ranks.
-    assert_same(&before, &contents(&world.new.state, tables()), &["81"]);
+    assert_same(&before, &contents(&world.new.state, tables()), &["Numbers::added_at"]);
 }
 
 #[test]

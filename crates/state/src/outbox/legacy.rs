@@ -22,7 +22,7 @@ crate::before_version! { 5:
     pub(super) fn keeps_orphaned_notices;
 }
 
-const COMMON_TABLE: u64 = 95;
+const COMMON_TABLE: u64 = super::Outbox::TABLE.tasks;
 /// A resource does not say when it was queued.
 const UNKNOWN_TIME: ClusterTime = ClusterTime(0);
 

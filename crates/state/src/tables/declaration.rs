@@ -13,14 +13,18 @@ use crate::tables::OrdMap;
 /// tests can write them from elsewhere, through `edit`.
 ///
 /// - A `stored` table is in snapshots, under its number. Numbers are unique among all subjects, and never reused.
-///   It names the [`Owner`] of its rows, and needs an entry in [`crate::shares::bound::of_table`].
+///   It names the [`Owner`] of its rows, its [`Bound`](crate::shares::bound::Bound) and its [`Travel`](super::Travel).
+///   Other code names it as `Subject::TABLE.name`, and never by its number.
 /// - A `derived` table is rebuilt after a snapshot is loaded.
 /// - A `head` value is in the head of a snapshot.
 macro_rules! subject_tables {
     (
         $(#[$doc:meta])*
         pub struct $subject:ident {
-            $(stored { $($(#[$stored_doc:meta])* $number:literal $stored:ident: $stored_type:ty => $owner:expr,)* })?
+            $(stored { $(
+                $(#[$stored_doc:meta])* $number:literal $stored:ident: $stored_type:ty =>
+                    $owner:expr, $bound:expr, $travel:expr;
+            )* })?
             $(derived { $($(#[$derived_doc:meta])* $derived:ident: $derived_type:ty,)* })?
             $(head { $(#[$head_doc:meta])* $head:ident: $head_type:ty, })?
         }
@@ -73,15 +77,27 @@ macro_rules! subject_tables {
             }
         };
 
-        $($(const _: () = assert!(
-            $crate::shares::bound::of_table($number).is_some(),
-            "say in shares/bound.rs how much of this table one tenant may hold"
-        );)*)?
+        #[allow(unused_imports, reason = "each table uses some of them")]
+        const _: () = {
+            use $crate::shares::{Share, bound::Bound};
+            use $crate::tables::{Restore, TableTerms, Travel};
 
-        $($(const _: () = assert!(
-            *$crate::tables::TABLE_NUMBERS.start() <= $number && $number <= *$crate::tables::TABLE_NUMBERS.end(),
-            "snapshots and tenant archives use this number for something else"
-        );)*)?
+            pub struct Numbered {
+                $($(pub $stored: u64,)*)?
+            }
+
+            impl $subject {
+                /// The number of each stored table.
+                pub const TABLE: Numbered = Numbered { $($($stored: $number,)*)? };
+
+                pub(crate) const TABLES: &[TableTerms] = &[$($(TableTerms {
+                    number: $number,
+                    name: concat!(stringify!($subject), "::", stringify!($stored)),
+                    bound: $bound,
+                    travel: $travel,
+                },)*)?];
+            }
+        };
 
         impl $crate::tables::Tables for $subject {
             fn tables(&self) -> Vec<(u64, &dyn $crate::tables::Table)> {

@@ -3,60 +3,65 @@
 
 use std::collections::BTreeSet;
 
+use super::TableTerms;
 use super::used_tenant::{ID, commit, fill_subjects};
 use crate::config::*;
 use crate::fixture::*;
 use crate::privacy::PrivacyAction;
 use crate::trash::TrashAction;
-use crate::trash::collect::KEPT_TABLES;
 use crate::*;
 
 const NAME: &str = "zyxwv";
 
 /// The tables that have no row of a tenant at its deletion.
-const WITHOUT_TENANT: [(&[u64], &str); 4] = [
-    (&[1, 2, 8, 9, 11, 62, 70, 71, 77, 83, 92, 93], "rows of nodes, hosts, streams and the account at a CA"),
+const WITHOUT_TENANT: [(&str, &str); 4] = [
     (
-        &[14, 15, 35, 49, 51, 53, 54, 73, 74, 75],
+        "Nodes::records Nodes::leases Archive::heads Nodes::service_addresses \
+         Registrations::failing_hosts Privacy::streams Survival::setting Survival::progress \
+         Registrations::unshortened Certificates::accounts Certificates::announced Certificates::orders",
+        "rows of nodes, hosts, streams and the account at a CA",
+    ),
+    (
+        "Trunks::health Billing::provider_spend Trunks::registered_flows Trunks::recent_calls \
+         Trunks::tests Sms::seen Sms::early_receipts AlertLog::records AlertLog::silences \
+         AlertLog::thresholds",
         "rows of the provider's trunks, currencies, gateways and alerts",
     ),
     (
-        &[22, 48, 65, 66, 76, 78, 79, 81, 86, 87, 97, 98, 99],
+        "Numbers::aging Billing::written_off ObjectStores::moved_files ObjectStores::contents \
+         Bundles::all ObjectStores::history_folders Billing::sealed Numbers::added_at Imports::all \
+         Imports::pending Moves::departures Moves::backlog Moves::arrivals",
         "rows of DIDs, invoices, files, buckets, bundles, imports and moves",
     ),
-    (&[4, 5, 24, 34], "active calls and held credit, which prevent the deletion"),
+    (
+        "Calls::active Calls::legs Commerce::holds AudioStreams::active",
+        "active calls and held credit, which prevent the deletion",
+    ),
 ];
 
 /// The tables whose rows outlive a tenant.
-const OUTLIVING: [(&[u64], &str); 4] = [
-    (&[6, 7], "a repeated request gets its first outcome"),
-    (&[21], "a DID ages before another tenant gets it"),
-    (&[61], "an erasure must reach every node"),
-    (&[26, 47, 63], "the ledger and the payments stay, with the name and the sums that they need"),
+const OUTLIVING: [(&str, &str); 4] = [
+    ("Nodes::windows Nodes::idempotency", "a repeated request gets its first outcome"),
+    ("Numbers::held", "a DID ages before another tenant gets it"),
+    ("Privacy::erasures", "an erasure must reach every node"),
+    (
+        "Commerce::payments Billing::former_tenants Privacy::expired_costs",
+        "the ledger and the payments stay, with the name and the sums that they need",
+    ),
 ];
 
-/// The tables whose rows go with a tenant, and that are not in `KEPT_TABLES`.
-const NOT_RESTORED: [(&[u64], &str); 6] = [
-    (&[69], "credentials"),
-    (&[3, 10, 46, 52, 94], "phones register, and are tested, again"),
-    (&[19, 36, 84, 91], "the restore of a resource makes or brings its row"),
-    (&[30, 32, 39, 43, 44, 72, 95, 96], "pending work would be late, and its errors are outdated"),
-    (&[42, 59, 80, 82, 85, 100], "the rows count for a short time"),
-    (&[88, 89], "the trash itself"),
-];
-
-fn numbers(list: &[(&[u64], &str)]) -> BTreeSet<u64> {
-    list.iter().flat_map(|(numbers, _)| numbers.iter().copied()).collect()
+fn names(list: &[(&'static str, &str)]) -> BTreeSet<&'static str> {
+    list.iter().flat_map(|(names, _)| names.split(' ')).collect()
 }
 
 fn names_the_tenant(text: &str) -> bool {
     text.contains(NAME) || text.contains(&ID.to_string())
 }
 
-/// The numbers of the stored tables whose text passes the test.
-fn tables_with(state: &State, test: fn(&str) -> bool) -> BTreeSet<u64> {
-    let tables = state.subjects().flat_map(|subject| subject.tables());
-    tables.filter(|(_, table)| test(&format!("{table:?}"))).map(|(number, _)| number).collect()
+/// The stored tables whose text passes the test.
+fn tables_with(state: &State, test: fn(&str) -> bool) -> BTreeSet<&'static str> {
+    let tables = state.subjects().flat_map(|subject| subject.tables()).zip(TableTerms::all());
+    tables.filter(|((_, table), _)| test(&format!("{table:?}"))).map(|(_, terms)| terms.name).collect()
 }
 
 macro_rules! resources {
@@ -88,11 +93,11 @@ fn a_deleted_tenant_leaves_nothing_behind() {
     commit(&mut state, configure(vec![ConfigChange::remove::<Tenant>(NAME, NAME)]));
     filled_tables.extend(tables_with(&state, names_the_tenant));
     let all = tables_with(&state, |_| true);
-    let unfilled: BTreeSet<u64> = all.difference(&filled_tables).copied().collect();
-    assert_eq!(unfilled, numbers(&WITHOUT_TENANT), "give the tenant a row in each new table");
+    let unfilled: BTreeSet<&str> = all.difference(&filled_tables).copied().collect();
+    assert_eq!(unfilled, names(&WITHOUT_TENANT), "give the tenant a row in each new table");
 
     commit(&mut state, TrashAction::Purge(1).into());
-    assert_eq!(tables_with(&state, names_the_tenant), numbers(&OUTLIVING));
+    assert_eq!(tables_with(&state, names_the_tenant), names(&OUTLIVING));
     // This covers the resources and the derived tables too.
     (state.nodes, state.numbers, state.privacy) = Default::default();
     state.commerce.edit().payments.clear();
@@ -112,16 +117,15 @@ fn rebuilding_the_derived_tables_changes_no_stored_one() {
 }
 
 #[test]
-fn each_table_of_a_tenant_returns_from_the_trash_or_says_why_not() {
+fn the_owner_of_each_table_in_the_trash_leads_to_the_tenants_rows() {
     let state = filled();
-    for table in KEPT_TABLES {
-        let has_rows = state.subjects().any(|subject| !subject.encode_rows_of(table, ID).is_empty());
-        assert!(has_rows, "the `Owner` of table {table} does not lead to the tenant's rows");
+    for table in TableTerms::all().filter(|table| table.goes_to_trash()) {
+        assert!(
+            state.subjects().any(|one| !one.encode_rows_of(table.number, ID).is_empty()),
+            "{}",
+            table.name
+        );
     }
-    let mut rest = tables_with(&state, |_| true);
-    let others = [numbers(&WITHOUT_TENANT), numbers(&OUTLIVING), BTreeSet::from(KEPT_TABLES)];
-    rest.retain(|table| others.iter().all(|listed| !listed.contains(table)));
-    assert_eq!(rest, numbers(&NOT_RESTORED), "add each new table to KEPT_TABLES or NOT_RESTORED");
 }
 
 #[test]
@@ -144,12 +148,4 @@ fn a_reseller_stays_while_a_gateway_or_a_sign_up_page_has_its_name() {
         let refusal = state.at_version(5).check_changes(removal.iter()).unwrap_err().to_string();
         assert!(refusal.contains("is the reseller of"), "{refusal}");
     }
-}
-
-#[test]
-fn each_stored_table_has_a_number_of_its_own() {
-    let state = State::default();
-    let numbers: Vec<u64> =
-        state.subjects().flat_map(|subject| subject.tables()).map(|(number, _)| number).collect();
-    assert_eq!(numbers.iter().collect::<BTreeSet<_>>().len(), numbers.len());
 }

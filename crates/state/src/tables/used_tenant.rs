@@ -341,9 +341,11 @@ pub(crate) fn contents(state: &State, tables: impl Iterator<Item = u64>) -> BTre
     let mut add = |key: String, text: String| {
         all.entry(key).or_default().push_str(&text.replace(&id.to_string(), "ID"));
     };
-    for (number, table) in state.subjects().flat_map(|subject| subject.tables()) {
+    for ((number, table), terms) in
+        state.subjects().flat_map(|subject| subject.tables()).zip(super::TableTerms::all())
+    {
         if wanted.contains(&number) {
-            add(number.to_string(), format!("{table:?}"));
+            add(terms.name.to_owned(), format!("{table:?}"));
         }
     }
     let of_provider = DeletedResource::all_of(state, TenantId::PROVIDER)

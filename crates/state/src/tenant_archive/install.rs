@@ -6,34 +6,33 @@ use std::sync::Arc;
 use tandem_encoding::{ApplyVersion, DecodeError, Reader};
 
 use super::legacy::{corrected, has_section, resets_tenures, restore_drops_audio, restore_forgets_suppliers};
-use super::selection::{INVENTORY, held_by, holder, open_rows, owned_rows, tables};
+use super::selection::{held_by, holder, open_rows, owned_rows, tables, tables_with};
 use super::translation::insert_row;
 use super::{Import, ImportStage, Section, Translation};
 use crate::apply::{ApplyStep, Publication};
+use crate::calls::Calls;
 use crate::commerce::NumberState;
 use crate::config::{
     ConfigChange, Extension, Invoice, Kind, Number, Recording, Reference, Tenant, VoicemailMessage,
     draft_change, remove_tenant_rows,
 };
+use crate::emergency::Emergency;
 use crate::event::EventKind;
+use crate::identity::Identities;
 use crate::ids::TenantId;
 use crate::logins::collisions::Claims;
+use crate::numbers::Numbers;
 use crate::outcome::Refusal;
 use crate::registrations::legacy;
 use crate::registrations::revocation::keep_valid_bindings;
-use crate::tables::{State, Tables};
+use crate::tables::{Restore, State, Tables};
 use crate::trash::DeletedResource as Any;
 
 const PROVIDER: TenantId = TenantId::PROVIDER;
-const TENURES: u64 = 56;
 /// The tables whose rows follow the resources: a put would prune the links of single sign-on, and overwrite a DID's
 /// rows.
-const LATE_TABLES: [u64; 4] = [33, INVENTORY, 81, 84];
-/// The tables that a restore does not take from the archive, because this cluster's ledger and inventory have gone on:
-/// account, meters, unpaid invoices, payments and their references, standing, write-offs and inventory.
-const BOOKS: [u64; 8] = [12, 19, 20, 26, 27, 28, 48, INVENTORY];
-/// The rows that a tenant keeps if a restore replaces it: its books, orders, bank transfers and conversations.
-const LIVE_TABLES: [u64; 12] = [12, 19, 20, 23, 25, 27, 28, 40, 41, 50, 60, 64];
+const LATE_TABLES: [u64; 4] =
+    [Identities::TABLE.links, Numbers::TABLE.held, Numbers::TABLE.added_at, Emergency::TABLE.addresses];
 
 /// The state with the import's tenants, or all that prevents it. An import that is not complete gives a dry run.
 pub(super) fn installed(
@@ -189,7 +188,11 @@ impl Installer<'_> {
         self.names.keys().for_each(|id| state.billing.set_elsewhere(*id, Default::default()));
         if import.is_restore() {
             for id in self.names.keys() {
-                let live = owned_rows(before, *id, LIVE_TABLES.into_iter());
+                let live = owned_rows(
+                    before,
+                    *id,
+                    tables_with(|rows| matches!(rows, Restore::Current | Restore::Merged)),
+                );
                 for (table, row) in live {
                     insert_row(state, table, Reader::strict(&row, ApplyVersion(before.apply_version)))?;
                 }
@@ -227,7 +230,8 @@ impl Installer<'_> {
             if tables().all(|known| known != table) || !has_section(self.before, table) {
                 return Err(DecodeError::Malformed("a row is of a table that stays in its cluster"));
             }
-            let is_outdated = self.import.is_restore() && BOOKS.contains(&table);
+            let mut books = tables_with(|rows| matches!(rows, Restore::Current | Restore::Untouched));
+            let is_outdated = self.import.is_restore() && books.any(|book| book == table);
             if is_due(table) && !is_outdated {
                 self.translation.insert(state, table, row)?;
             }
@@ -346,9 +350,9 @@ impl Installer<'_> {
         if !resets_tenures(self.before) {
             // The put of each extension has taken it for a new one.
             for id in self.names.keys() {
-                state.calls.remove_rows_of(*id, |table| table == TENURES);
+                state.calls.remove_rows_of(*id, |table| table == Calls::TABLE.tenures);
             }
-            self.insert_rows(state, |table| table == TENURES)?;
+            self.insert_rows(state, |table| table == Calls::TABLE.tenures)?;
         }
         self.insert_rows(state, |table| LATE_TABLES.contains(&table))
     }

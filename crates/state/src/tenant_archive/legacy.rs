@@ -3,7 +3,7 @@
 use tandem_encoding::{ApplyVersion, decode};
 
 use super::Section;
-use super::selection::LAST_PARTIES;
+use crate::calls::Calls;
 use crate::config::Common;
 use crate::ids::TenantId;
 
@@ -20,7 +20,7 @@ crate::before_version! { 7:
 
 /// Whether the active version has a section for this table.
 pub(super) fn has_section(common: &Common, table: u64) -> bool {
-    table != LAST_PARTIES || !lacks_last_parties(common)
+    table != Calls::TABLE.last_parties || !lacks_last_parties(common)
 }
 
 /// The section that a row belongs in. Release 1.0.0 has written the last parties among the resources.
@@ -31,5 +31,5 @@ pub(super) fn corrected(common: &Common, written: Section, row: &[u8]) -> Sectio
     let is_last_party = written == Section::RESOURCES
         && !lacks_last_parties(common)
         && decode::<((TenantId, String), String)>(row, ApplyVersion(common.apply_version)).is_ok();
-    if is_last_party { Section::of_table(LAST_PARTIES) } else { written }
+    if is_last_party { Section::of_table(Calls::TABLE.last_parties) } else { written }
 }

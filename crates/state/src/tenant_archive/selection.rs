@@ -1,4 +1,4 @@
-//! Picks what of a tenant goes into its archive. A test lists what stays, so a new table needs a decision.
+//! Picks what of a tenant goes into its archive.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,32 +8,29 @@ use tandem_encoding::{ApplyVersion, Reader, encode};
 use super::translation::insert_row;
 use super::{ArchiveHead, ArchiveId, ArchivedTenant, Row, Section, legacy};
 use crate::archive::{ArchivePayload, ArchiveRecord};
+use crate::billing::Billing;
 use crate::bundles::{BundleRow, BundledItem};
+use crate::commerce::Commerce;
 use crate::commerce::{HeldNumber, NumberState, OrderState};
 use crate::config::{Common, Kind, Number, RateDeck, User, UserRole};
 use crate::ids::{ClusterId, FileHash, TenantId};
 use crate::messaging::chat::ChatRecord;
+use crate::numbers::Numbers;
 use crate::sms::Stage;
-use crate::tables::{NEWEST_APPLY_VERSION, State};
+use crate::speech::Speech;
+use crate::tables::{NEWEST_APPLY_VERSION, Restore, State, TableTerms};
 use crate::trash::DeletedResource as Any;
-use crate::trash::collect::KEPT_TABLES;
 
 const PROVIDER: TenantId = TenantId::PROVIDER;
-pub(super) const INVENTORY: u64 = 21;
-const PAYMENTS: u64 = 26;
-const TRANSCRIPTS: u64 = 36;
-const WRITTEN_OFF: u64 = 48;
-const ADDED_AT: u64 = 81;
-pub(super) const LAST_PARTIES: u64 = 100;
 
-/// The tables that travel besides those that the trash keeps: meters, payments, transcripts, last callers, display
-/// links and emergency addresses, whose `Owner` leads to the rows, and three tables whose keys are DIDs and
-/// invoice numbers.
-const MORE_TABLES: [u64; 10] =
-    [19, PAYMENTS, TRANSCRIPTS, 59, LAST_PARTIES, 69, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
-
+/// The tables that travel. The `Owner` of most leads to a tenant's rows. Those whose keys are DIDs and invoice numbers
+/// are read in [`subject_rows`].
 pub(crate) fn tables() -> impl Iterator<Item = u64> {
-    KEPT_TABLES.into_iter().chain(MORE_TABLES)
+    tables_with(|_| true)
+}
+
+pub(super) fn tables_with(is_wanted: fn(Restore) -> bool) -> impl Iterator<Item = u64> {
+    TableTerms::all().filter(move |one| one.restore().is_some_and(is_wanted)).map(|one| one.number)
 }
 
 /// A tenant, and then its customers.
@@ -198,7 +195,7 @@ impl Selection {
         let transcript = row
             .transcript
             .clone()
-            .map(|one| (Section::of_table(TRANSCRIPTS), encode(&(row.key(tenant), one))));
+            .map(|one| (Section::of_table(Speech::TABLE.transcripts), encode(&(row.key(tenant), one))));
         let own = match row.item {
             BundledItem::Recording(one) => {
                 (Section::RECORDINGS, encode(&(tenant, Any::Recording(Arc::new(one)))))
@@ -207,7 +204,9 @@ impl Selection {
                 (Section::RECORDINGS, encode(&(tenant, Any::VoicemailMessage(Arc::new(one)))))
             }
             BundledItem::Invoice(one) => (Section::RESOURCES, encode(&(PROVIDER, Any::Invoice(one.into())))),
-            BundledItem::Payment(_, one) => (Section::of_table(PAYMENTS), encode(&((tenant, one.id), one))),
+            BundledItem::Payment(_, one) => {
+                (Section::of_table(Commerce::TABLE.payments), encode(&((tenant, one.id), one)))
+            }
         };
         std::iter::once(own).chain(transcript)
     }
@@ -273,7 +272,9 @@ fn subject_rows(state: &State, tenant: TenantId) -> Vec<TableRow> {
     rows.retain(|(_, row)| open.iter().all(|(_, unfinished)| unfinished != row));
     for invoice in state.invoices_of(tenant) {
         let amount = state.billing.written_off().get(&invoice.number);
-        rows.extend(amount.map(|amount| (WRITTEN_OFF, encode(&(invoice.number.clone(), *amount)))));
+        rows.extend(
+            amount.map(|amount| (Billing::TABLE.written_off, encode(&(invoice.number.clone(), *amount)))),
+        );
     }
     let (numbers, mut added) = (&state.numbers, Vec::<(u64, String)>::new());
     for did in state.all_of::<Number>(tenant) {
@@ -282,14 +283,17 @@ fn subject_rows(state: &State, tenant: TenantId) -> Vec<TableRow> {
             held.filter(|one| matches!(one.state, NumberState::InService | NumberState::PortingOut))
         {
             let held = HeldNumber { state: NumberState::InService, ..held.clone() };
-            rows.push((INVENTORY, encode(&(did.number.clone(), held))));
+            rows.push((Numbers::TABLE.held, encode(&(did.number.clone(), held))));
         }
         added.extend(numbers.added_at().get(&did.number).map(|position| (*position, did.number.clone())));
     }
     // Log positions mean nothing in another cluster. Only their order matters.
     added.sort();
     rows.extend(
-        added.into_iter().zip(0_u64..).map(|((_, number), rank)| (ADDED_AT, encode(&(number, rank)))),
+        added
+            .into_iter()
+            .zip(0_u64..)
+            .map(|((_, number), rank)| (Numbers::TABLE.added_at, encode(&(number, rank)))),
     );
     rows
 }

@@ -1,4 +1,4 @@
-//! Moves tenants between two states, and checks that each table and resource type has a decision.
+//! Moves tenants between two states, and checks that each resource type has a decision.
 
 mod used_tenant;
 
@@ -11,25 +11,6 @@ use crate::fixture::*;
 use crate::privacy::DueImports;
 use crate::{Cause, EntryKind, NewEntry, Outcome, Reply};
 
-/// The stored tables that do not travel.
-const STAYING_TABLES: [(&[u64], &str); 9] = [
-    (&[76, 79], "the rows of a bundle travel like those in the state"),
-    (&[73, 74, 75, 83, 92, 93], "each cluster has its own alerts, and its own account at a CA"),
-    (
-        &[1, 2, 6, 7, 8, 9, 11, 62, 65, 66, 70, 71, 77, 78, 82, 86, 87, 97, 98, 99],
-        "rows of nodes, hosts, streams, buckets, imports and moves",
-    ),
-    (
-        &[14, 15, 22, 35, 47, 49, 51, 53, 54, 72],
-        "the provider's trunks, spend, ageing DIDs, former tenants, gateways and tests",
-    ),
-    (&[3, 10, 46, 52, 94], "phones register, and are tested, again"),
-    (&[4, 5, 24, 34, 39, 43, 44, 80, 95], "calls and pending work finish where they are"),
-    (&[30, 32, 91, 96], "deliveries refer to this cluster's events and CDR numbers"),
-    (&[42, 85, 88, 89], "the rows last for a short time"),
-    (&[61, 63], "an export leaves out erased data, and an import sums the cost of expired CDRs"),
-];
-
 /// The provider's resource lists whose rows travel with the tenant that they name or belong to.
 const TRAVELLING_LISTS: &str = "invoices issuers payment_gateways plans rate_decks rate_tables signup_pages tokens \
     trunks users";
@@ -38,17 +19,6 @@ const STAYING_LISTS: &str = "area_codes cdr_feeds crm_templates default_shares d
     exchange_rates firmware handsets hep_collectors identity_providers inner_networks mail_relays number_ranges \
     number_suppliers object_stores phone_overrides products push_services redirect_services retention sip_proxies \
     sms_gateways speech_services spend_caps stir_shaken system_prompts webhooks";
-
-#[test]
-fn each_table_travels_or_says_why_not() {
-    let state = State::default();
-    let mut rest: BTreeSet<u64> =
-        state.subjects().flat_map(|one| one.tables()).map(|(number, _)| number).collect();
-    tables().for_each(|table| assert!(rest.remove(&table), "table {table} does not exist"));
-    let staying: BTreeSet<u64> =
-        STAYING_TABLES.iter().flat_map(|(tables, _)| tables.iter().copied()).collect();
-    assert_eq!(rest, staying, "add each new table to MORE_TABLES in selection.rs, or to STAYING_TABLES");
-}
 
 #[test]
 fn each_resource_type_of_the_provider_travels_or_stays() {

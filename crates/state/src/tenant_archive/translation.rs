@@ -8,12 +8,12 @@ use super::Import;
 use crate::archive::{ArchivePayload, ArchiveRecord};
 use crate::calls::Cdr;
 use crate::ids::{NodeId, TenantId};
+use crate::messaging::chat::Chat;
 use crate::messaging::chat::{ChatRecord, Conversation, ConversationKey};
 use crate::tables::State;
 
 /// The node of an imported CDR. The source's nodes are unknown here.
 pub(crate) const IMPORTED: NodeId = NodeId(u64::MAX);
-const CONVERSATIONS: u64 = 40;
 
 type Ids = Option<BTreeMap<u32, u32>>;
 
@@ -82,7 +82,7 @@ impl Translation {
 
     /// Inserts a row into a subject's table.
     pub(super) fn insert(&self, state: &mut State, table: u64, row: &[u8]) -> Result<(), DecodeError> {
-        if table != CONVERSATIONS {
+        if table != Chat::TABLE.conversations {
             return insert_row(
                 state,
                 table,

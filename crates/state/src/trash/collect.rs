@@ -6,11 +6,12 @@ use std::sync::Arc;
 use tandem_encoding::encode;
 
 use super::{DeletedResource, MIB, Trash, TrashEntry, TrashItem, legacy};
+use crate::billing::Billing;
 use crate::command::Principal;
 use crate::config::{Common, ConfigChange, Kind, Reference};
 use crate::ids::TenantId;
 use crate::shares::{Share, TenantShares};
-use crate::tables::State;
+use crate::tables::{State, TableTerms};
 
 /// The bytes that an item counts beyond its encoding, for its decoded form and the indexes.
 const ITEM_OVERHEAD: u64 = 512;
@@ -98,13 +99,15 @@ fn kept(kind: Kind) -> Kept {
     }
 }
 
-/// The tables whose rows return with a tenant: its account and unpaid invoices, queue agents and statistics, recorded
-/// minutes, orders, port orders, gateways' IDs, standing, links of single sign-on, conversations, today's SMS parts,
-/// a reseller's bank transfers, certificates, the logins and rotations of ring groups, and queues' reports.
-/// No derived table depends on them. A test lists the tenant's other tables, so a new
-/// one must be in one of the lists.
-pub(crate) const KEPT_TABLES: [u64; 22] =
-    [12, 20, 16, 17, 18, 23, 25, 27, 28, 33, 40, 41, 45, 50, 56, 57, 58, 60, 64, 67, 68, 90];
+/// The tables whose rows return with a tenant. The state's hash covers their order: the books, and then the others by
+/// their numbers.
+fn kept_tables() -> Vec<u64> {
+    let mut tables =
+        Vec::from_iter(TableTerms::all().filter(|one| one.goes_to_trash()).map(|one| one.number));
+    let books = [Billing::TABLE.accounts, Billing::TABLE.receivables];
+    tables.sort_by_key(|table| (!books.contains(table), *table));
+    tables
+}
 
 impl Trash {
     /// Keeps what the changes of a command have removed from `before`. A node's own removals, such as those of
@@ -180,7 +183,7 @@ fn collect(state: &State, tenant: &str, kind: Kind, key: &str) -> Option<(TrashE
     let owner = if tenant.is_empty() { TenantId::PROVIDER } else { state.tenant_by_name(tenant)?.0 };
     let (mut rows, mut files) = (Vec::<(u64, Arc<[u8]>)>::new(), Vec::new());
     let mut resources: Vec<DeletedResource> = if kind == Kind::Tenant {
-        for table in KEPT_TABLES {
+        for table in kept_tables() {
             let own = state.subjects().flat_map(|subject| subject.encode_rows_of(table, owner));
             rows.extend(own.map(|row| (table, Arc::<[u8]>::from(row))));
         }

@@ -1,13 +1,15 @@
 //! Exports, imports, restores and erases a tenant that has a row in every table.
 
 use super::*;
+use crate::billing::Billing;
+use crate::calls::Calls;
+use crate::commerce::Commerce;
 use crate::tables::NEWEST_APPLY_VERSION;
 use crate::tables::used_tenant::{self, ID, assert_same, contents, remove_acme};
-use crate::tenant_archive::selection::LAST_PARTIES;
 
 const OTHER_ID: TenantId = TenantId(123_456_789);
 /// An imported tenant is staged, and the log positions of its DIDs become ranks.
-const CHANGED_BY_IMPORT: [&str; 2] = ["tenant", "81"];
+const CHANGED_BY_IMPORT: [&str; 2] = ["tenant", "Numbers::added_at"];
 
 /// The IDs have the same lower half, so chat threads keep their names.
 fn cluster(number: u128, version: u16) -> Cluster {
@@ -63,7 +65,10 @@ fn a_used_tenant_is_imported_whole_and_then_erased_whole() {
     let tables = target.state.subjects().flat_map(|subject| subject.tables());
     let left = tables.filter(|(_, table)| format!("{table:?}").contains(&OTHER_ID.to_string()));
     // The books stay, and the import says where its records are from.
-    assert_eq!(BTreeSet::from_iter(left.map(|(number, _)| number)), BTreeSet::from([26, 47, 86]));
+    assert_eq!(
+        BTreeSet::from_iter(left.map(|(number, _)| number)),
+        BTreeSet::from([Commerce::TABLE.payments, Billing::TABLE.former_tenants, Imports::TABLE.all])
+    );
 }
 
 #[test]
@@ -86,7 +91,7 @@ fn with_last_parties_among_the_resources(source: &Cluster, to: ClusterId) -> Vec
         match &mut step.action {
             ImportAction::Begin { head, .. } => head.apply_version = 6,
             ImportAction::Rows(rows) => {
-                let own = rows.iter_mut().filter(|row| row.0.table() == Some(LAST_PARTIES));
+                let own = rows.iter_mut().filter(|row| row.0.table() == Some(Calls::TABLE.last_parties));
                 own.for_each(|row| row.0 = Section::RESOURCES);
             }
             _ => {}
@@ -109,5 +114,5 @@ fn an_archive_of_version_6_leaves_out_the_last_parties_so_that_this_version_impo
     let (source, mut target) = (source(6), target(6));
     target.import(&source.export(target.id, false));
     let [before, after] = [&source, &target].map(|one| contents(&one.state, tables()));
-    assert_same(&before, &after, &[&CHANGED_BY_IMPORT[..], &["100"]].concat());
+    assert_same(&before, &after, &[&CHANGED_BY_IMPORT[..], &["Calls::last_parties"]].concat());
 }
