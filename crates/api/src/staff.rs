@@ -5,21 +5,16 @@ mod routes;
 mod support;
 pub(crate) mod view_as;
 
-use tandem_state::config::Kind;
+use tandem_state::config::Audience;
 
 use crate::problem::Problem;
 use crate::session::Session;
 pub(crate) use routes::Grant;
 pub(crate) use support::check_change;
 
-/// The fields that administrators can read, although they give access to something.
-pub(crate) fn hidden_fields(kind: Kind) -> &'static [&'static str] {
-    match kind {
-        Kind::Conference => &["pin", "moderator_pin"],
-        Kind::Extension => &["calendar"],
-        Kind::Tenant => &["account_codes"],
-        _ => &[],
-    }
+/// Decides which confidential fields a session reads.
+pub(crate) fn audience(session: &Session) -> Audience {
+    if session.identity.limited_to.is_some() { Audience::LimitedStaff } else { Audience::Administrator }
 }
 
 /// Refuses a secret in a request of limited staff. To accept the stored value would tell them that they had guessed it.

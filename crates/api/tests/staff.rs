@@ -71,6 +71,45 @@ async fn support_neither_sees_nor_loses_pins_and_calendar_addresses() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn no_route_shows_limited_staff_a_pin_or_an_account_code() {
+    let (node, support) = office().await;
+    for pin in ["8642091", "8642092"] {
+        node.apply(
+            json!({"tenants": [{"name": "acme", "account_codes": {"required": true, "allowed": [pin]},
+            "flows": [{"name": "all", "start": "ask", "steps": {"desk": {"dial": {"to": ["101"]}},
+                "ask": {"menu": {"prompt": "enter-pin", "secret": true}, "then": {pin: "desk"}}}}]}]}),
+        )
+        .await;
+    }
+    let reads = include_str!("rights.txt")
+        .lines()
+        .filter(|line| line.starts_with("GET") && line.contains(" support"));
+    let paths =
+        reads.filter_map(|line| line.split_whitespace().nth(1)).filter(|path| !path.ends_with("/events"));
+    let mut shown_to_operators = Vec::new();
+    for path in paths.map(|path| path.replace("{tenant}", "acme")) {
+        let key = [("rooms", "board"), ("flows", "all"), ("tenants/{", "acme")]
+            .into_iter()
+            .find(|(list, _)| path.contains(list));
+        let fill = |part: &str| {
+            if part.starts_with('{') { key.map_or("101", |(_, key)| key) } else { part }.to_owned()
+        };
+        let path = Vec::from_iter(path.split('/').map(fill)).join("/");
+        let reply = node.request("GET", &path, &support, None, &[]).await;
+        assert!(!reply.text.contains("864209"), "{path}: {}", reply.text);
+        if node.get(&path).await.text.contains("8642092") {
+            shown_to_operators.push(path);
+        }
+    }
+    for path in ["feature-codes", "flows", "flows/all", "changes"] {
+        assert!(shown_to_operators.contains(&format!("/v1/tenants/acme/{path}")), "{path}");
+    }
+    let found = node.request("GET", "/v1/tenants/acme/flows?q=8642", &support, None, &[]).await;
+    assert_eq!(found.body["items"], json!([]));
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn viewing_as_a_user_shows_what_both_may_see_and_is_audited() {
     let (node, support) = office().await;
     let admin = node.tenant_token("acme").await;

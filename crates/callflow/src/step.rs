@@ -523,6 +523,17 @@ impl Step {
         self.then.get(outcome).or_else(instead).map(String::as_str)
     }
 
+    /// Replaces the choices of a secret menu, which are PINs, with `PIN 1`, `PIN 2` and so on.
+    pub fn conceal_pins(&mut self) {
+        if matches!(self.settings, StepSettings::Menu(Menu { secret: true, .. })) {
+            let mut next = Vec::from_iter(
+                self.then.extract_if(.., |outcome, _| menu::is_choice(outcome)).map(|(_, next)| next),
+            );
+            next.sort();
+            self.then.extend(next.into_iter().zip(1..).map(|(next, nth)| (format!("PIN {nth}"), next)));
+        }
+    }
+
     /// How far this step follows the call forwarding of the extensions that it rings.
     pub fn forwarding(&self) -> Forwarding {
         let alone = if self.then.is_empty() { Forwarding::Full } else { Forwarding::Single };

@@ -32,10 +32,12 @@ mod maps;
 mod net;
 mod numbers;
 mod reader;
+mod secrecy;
 mod wrappers;
 mod writer;
 
 pub use reader::{DecodeError, Field, Reader, or_absent};
+pub use secrecy::{Audience, MarkedFields};
 pub use tandem_encoding_derive::Record;
 pub use writer::Writer;
 
@@ -59,6 +61,8 @@ pub trait Record: Sized {
     const SHAPE: Shape;
     /// The wire type as a field of a record. An `Option` field is omitted, or encoded as its inner value.
     const FIELD_SHAPE: Shape = Self::SHAPE;
+    /// A struct's fields with `#[field(…)]`.
+    const MARKED: MarkedFields = MarkedFields::NONE;
 
     /// Encodes the value.
     fn put(&self, to: &mut Writer);
@@ -86,6 +90,10 @@ pub trait Record: Sized {
     /// The type for times overrides it. Keys of maps, and fields marked `#[calendar_date]`, stay as they are.
     #[inline]
     fn shift_times(&mut self, _by_ms: i64) {}
+
+    /// Resets each field that this audience must not see, at any depth.
+    #[inline]
+    fn conceal(&mut self, _from: Audience) {}
 
     /// Encodes the value as a field, with its key.
     fn put_field(&self, number: u32, to: &mut Writer) {

@@ -32,6 +32,10 @@ impl<T: Record> Record for Vec<T> {
     fn shift_times(&mut self, by_ms: i64) {
         self.iter_mut().for_each(|element| element.shift_times(by_ms));
     }
+
+    fn conceal(&mut self, from: crate::Audience) {
+        self.iter_mut().for_each(|element| element.conceal(from));
+    }
 }
 
 /// For hashes, keys and small sets of counters.
@@ -63,6 +67,10 @@ impl<T: Record, const N: usize> Record for [T; N] {
 
     fn shift_times(&mut self, by_ms: i64) {
         self.iter_mut().for_each(|element| element.shift_times(by_ms));
+    }
+
+    fn conceal(&mut self, from: crate::Audience) {
+        self.iter_mut().for_each(|element| element.conceal(from));
     }
 }
 
@@ -110,6 +118,10 @@ macro_rules! tuple {
 
             fn shift_times(&mut self, by_ms: i64) {
                 $(self.$index.shift_times(by_ms);)*
+            }
+
+            fn conceal(&mut self, from: crate::Audience) {
+                $(self.$index.conceal(from);)*
             }
         }
     };

@@ -57,6 +57,14 @@ macro_rules! map {
                 });
                 *self = shifted.collect();
             }
+
+            fn conceal(&mut self, from: crate::Audience) {
+                let concealed = std::mem::take(self).into_iter().map(|(key, mut value)| {
+                    value.conceal(from);
+                    (key, value)
+                });
+                *self = concealed.collect();
+            }
         }
     };
 }

@@ -211,3 +211,34 @@ fn a_short_list_is_decoded_without_spare_capacity() {
         assert!(length > RESERVED_ELEMENTS_MAX || decoded.capacity() == length);
     }
 }
+
+#[test]
+fn each_audience_sees_less_than_the_one_before_it() {
+    #[derive(Clone, Record)]
+    struct Login {
+        #[n(1)]
+        #[field(secret)]
+        password: String,
+        #[n(2)]
+        #[field(digest)]
+        hash: String,
+        #[n(3)]
+        #[field(pin, private)]
+        pin: String,
+        #[n(4)]
+        #[field(for_admins)]
+        codes: String,
+    }
+    let login = Login { password: "s".into(), hash: "d".into(), pin: "p".into(), codes: "c".into() };
+    let seen =
+        [Audience::Export, Audience::Administrator, Audience::History, Audience::LimitedStaff].map(|from| {
+            let mut nested = vec![Some(Box::new(login.clone()))];
+            nested.conceal(from);
+            let Login { password, hash, pin, codes } = *nested.remove(0).unwrap();
+            [password, hash, pin, codes].concat()
+        });
+    assert_eq!(seen, ["dpc", "pc", "c", ""]);
+    let marked =
+        MarkedFields { write_only: &["password", "hash"], for_admins: &["pin", "codes"], private: &["pin"] };
+    assert_eq!(Login::MARKED, marked);
+}

@@ -43,6 +43,10 @@ impl<T: Record> Record for Option<T> {
         self.iter_mut().for_each(|value| value.shift_times(by_ms));
     }
 
+    fn conceal(&mut self, from: crate::Audience) {
+        self.iter_mut().for_each(|value| value.conceal(from));
+    }
+
     fn put_field(&self, number: u32, to: &mut Writer) {
         if let Some(value) = self {
             to.key(number, T::SHAPE);
@@ -83,6 +87,10 @@ macro_rules! pointer {
 
             fn shift_times(&mut self, by_ms: i64) {
                 $to_change(self).shift_times(by_ms);
+            }
+
+            fn conceal(&mut self, from: crate::Audience) {
+                $to_change(self).conceal(from);
             }
 
             fn put_field(&self, number: u32, to: &mut Writer) {

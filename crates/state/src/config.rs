@@ -35,6 +35,7 @@ pub(crate) use index::unmovable_files;
 pub use reference_report::ReferenceReport;
 pub use resource::*;
 pub use rows::{DynRows, Rows};
+pub use tandem_encoding::Audience;
 
 /// The part of the state that every subject may read: the version, cluster time and the configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]

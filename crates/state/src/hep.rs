@@ -46,6 +46,7 @@ pub struct HepCollector {
     /// Password. The authentication key that each packet carries, in clear text. If omitted, the stored password
     /// stays, provided that the address is unchanged.
     #[n(4)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub password: Secret,
@@ -86,7 +87,6 @@ impl HepCollector {
 impl Resource for HepCollector {
     const NOUN: &'static str = "HEP collector";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["password"];
     const COMPLETES_SECRETS: bool = true;
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
     const LISTS_LIVE_FIELDS: bool = true;
@@ -134,10 +134,6 @@ impl Resource for HepCollector {
         let same = former.filter(|former| former.address == self.address);
         keep_secret(&mut self.password, same.map(|former| &former.password));
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.password = Secret::default();
     }
 }
 

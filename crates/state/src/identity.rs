@@ -83,6 +83,7 @@ pub struct IdentityProvider {
     /// Client secret. If omitted, the stored secret stays, provided that the issuer is unchanged. A public client has
     /// none.
     #[n(5)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub client_secret: Secret,
@@ -165,7 +166,6 @@ pub fn is_secure_url(url: &str) -> bool {
 impl Resource for IdentityProvider {
     const NOUN: &'static str = "identity provider";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["client_secret"];
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
     const LISTS_LIVE_FIELDS: bool = true;
     const PROVIDER_OWNED: bool = true;
@@ -237,10 +237,6 @@ impl Resource for IdentityProvider {
         let same = former.filter(|former| former.issuer == self.issuer);
         keep_secret(&mut self.client_secret, same.map(|former| &former.client_secret));
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.client_secret = Secret::default();
     }
 }
 

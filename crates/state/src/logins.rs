@@ -40,11 +40,13 @@ pub struct SipLogin {
     /// Password digests. The HA1 digests of `username:realm:password`, in place of `password`. One algorithm is enough.
     /// Only an export returns them.
     #[n(3)]
+    #[field(digest)]
     #[serde(rename = "password_digest", skip_serializing_if = "Digests::is_none")]
     pub secret: Digests,
     /// SIP password. At least 10 characters; common passwords are refused. Tandem stores only its digests. If omitted,
     /// a login whose user name and realm are unchanged keeps its password.
     #[n(4)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "PlainPassword::is_none")]
     #[schema(write_only)]
     pub password: PlainPassword,

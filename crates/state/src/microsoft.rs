@@ -32,6 +32,7 @@ pub struct MicrosoftApp {
     /// Client secret. The secret's value, not its ID. If omitted, the stored secret stays, provided that both URLs are
     /// unchanged.
     #[n(4)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub client_secret: Secret,
@@ -50,7 +51,6 @@ pub struct MicrosoftApp {
 impl Resource for MicrosoftApp {
     const NOUN: &'static str = "Microsoft app";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["client_secret"];
     const COMPLETES_SECRETS: bool = true;
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
     const LISTS_LIVE_FIELDS: bool = true;
@@ -89,10 +89,6 @@ impl Resource for MicrosoftApp {
             former.filter(|one| (&one.login_url, &one.graph_url) == (&self.login_url, &self.graph_url));
         keep_secret(&mut self.client_secret, same.map(|former| &former.client_secret));
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.client_secret = Secret::default();
     }
 
     fn concerns_extension(&self, _: &str) -> bool {

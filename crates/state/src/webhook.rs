@@ -81,6 +81,7 @@ pub struct Webhook {
     /// its secret, or gets a random one. After a change, requests also carry the previous secret's signature for 24
     /// hours. Example: `"whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3"`.
     #[n(4)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub secret: Secret,
@@ -89,6 +90,7 @@ pub struct Webhook {
     pub paused: bool,
     /// The secret before the last rotation.
     #[n(6)]
+    #[field(secret)]
     #[serde(skip)]
     pub previous_secret: Secret,
     /// The end of the overlap in which `previous_secret` signs too.
@@ -165,7 +167,6 @@ fn check_signing_secret(secret: &str) -> Result<(), ValidationError> {
 impl Resource for Webhook {
     const NOUN: &'static str = "webhook";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["secret"];
     const STATS: &'static [StatField] = &[StatField {
         name: "pending_events",
         description: "Pending events. The number of events that wait for delivery, without replays. Example: `0`.",
@@ -232,9 +233,5 @@ impl Resource for Webhook {
             };
         }
         self.check_event_names()
-    }
-
-    fn redact(&mut self) {
-        (self.secret, self.previous_secret) = Default::default();
     }
 }

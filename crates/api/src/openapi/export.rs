@@ -127,14 +127,17 @@ mod tests {
     fn check_secrets<T: Resource>() -> usize {
         let schema = <T as ToSchema>::name();
         for (name, _) in fields_of(&schema).filter(|(_, field)| is_write_only(field)) {
-            assert!(T::SECRETS.contains(&name.as_str()), "add {name} to the SECRETS of {schema}");
+            assert!(T::MARKED.write_only.contains(&name.as_str()), "give {schema}.{name} `#[field(secret)]`");
         }
         let samples = samples(&schema);
         for sample in &samples {
             let mut resource: T = serde_json::from_value(sample.clone()).unwrap();
             assert!(json!(resource).to_string().contains(MARKER), "{schema} does not export {sample}");
-            resource.redact();
-            assert!(!json!(resource).to_string().contains(MARKER), "`redact` of {schema} leaves {sample}");
+            resource.conceal(Audience::Administrator);
+            assert!(
+                !json!(resource).to_string().contains(MARKER),
+                "give {sample} of {schema} `#[field(secret)]`"
+            );
         }
         samples.len()
     }

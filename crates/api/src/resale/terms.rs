@@ -112,7 +112,7 @@ impl Customer<'_> {
     /// A further host could capture the phones of another tenant. The reseller may send back what it was shown.
     fn check_hosts(&self, wanted: &Tenant) -> Result<(), Problem> {
         let mut shown = self.former.cloned().unwrap_or_default();
-        tandem_state::config::Resource::redact(&mut shown);
+        tandem_state::Record::conceal(&mut shown, tandem_state::config::Audience::Administrator);
         let field = if wanted.domain_aliases.is_some() && wanted.aliases() != shown.aliases() {
             "domain_aliases"
         } else if wanted.shared_hosts.is_some() && wanted.shared_hosts() != shown.shared_hosts() {

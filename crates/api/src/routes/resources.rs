@@ -153,8 +153,7 @@ pub(super) fn show(
     let (tenant, _) = owner(session, kind, tenant)?;
     let mut to_json = to_json_for(session, tenant, one);
     let now = |live: &LiveField| (live.name.to_owned(), (live.value)(&session.view, tenant, one.key()));
-    let hidden = hidden_fields(session, one);
-    let visible = kind.info().live_fields.iter().filter(|live| !hidden.contains(&live.name));
+    let visible = kind.info().live_fields.iter().filter(|live| shows_live_field(session, one, live));
     if let Some(fields) = to_json.as_object_mut() {
         fields.extend(visible.map(now));
     }
@@ -205,8 +204,12 @@ fn whole_body(
     key: &str,
     mut body: Fields,
 ) -> Result<Fields, Problem> {
-    let secret =
-        kind.info().secrets.iter().find(|name| body.get(**name).is_some_and(|given| !given.is_null()));
+    let secret = kind
+        .info()
+        .marked
+        .write_only
+        .iter()
+        .find(|name| body.get(**name).is_some_and(|given| !given.is_null()));
     crate::staff::check_no_secret(session, secret.copied())?;
     if !session.preconditions.is_patch() {
         // Limited staff cannot send back what they do not see.
@@ -235,7 +238,12 @@ pub(super) async fn replace(
         known => Some(known?),
     };
     if kind == Kind::User
-        && User::SECRETS.iter().any(|secret| body.get(*secret).is_some_and(|given| !given.is_null()))
+        && Kind::User
+            .info()
+            .marked
+            .write_only
+            .iter()
+            .any(|secret| body.get(*secret).is_some_and(|given| !given.is_null()))
     {
         session.require_other_user(&key)?;
     }
@@ -424,14 +432,25 @@ pub(super) fn hidden_fields(session: &Session, one: &DynResource) -> &'static [&
     match session.only_extension() {
         // A tenant does not learn the provider's carriers.
         _ if one.kind() == Kind::Number && !session.is_operator() => &["emergency_trunk"],
-        Some(own) if own != one.key() => one.kind().info().private,
-        _ if session.identity.limited_to.is_some() => crate::staff::hidden_fields(one.kind()),
+        Some(own) if own != one.key() => one.kind().info().marked.private,
+        _ if session.identity.limited_to.is_some() => one.kind().info().marked.for_admins,
         _ => &[],
     }
 }
 
+/// The error of a field, such as `calendar_error`, is as private as that field.
+fn shows_live_field(session: &Session, one: &DynResource, live: &LiveField) -> bool {
+    let is_anothers = session.only_extension().is_some_and(|own| own != one.key());
+    let field = live.name.strip_suffix("_error").filter(|_| is_anothers).unwrap_or(live.name);
+    !hidden_fields(session, one).contains(&field)
+}
+
 fn to_json_for(session: &Session, tenant: TenantId, one: &DynResource) -> Value {
-    without_hidden(session, one, to_json(&session.view, tenant, one))
+    without_hidden(
+        session,
+        one,
+        to_json(&session.view, tenant, &*concealed(one, crate::staff::audience(session))),
+    )
 }
 
 fn without_hidden(session: &Session, one: &DynResource, mut json: Value) -> Value {
@@ -442,12 +461,17 @@ fn without_hidden(session: &Session, one: &DynResource, mut json: Value) -> Valu
     json
 }
 
+pub(super) fn concealed(one: &DynResource, audience: Audience) -> Box<DynResource> {
+    let mut one = one.boxed();
+    one.conceal_from(audience);
+    one
+}
+
 /// A resource's fields without its secrets.
 pub(super) fn public_fields(one: &DynResource) -> Fields {
-    let mut one = one.boxed();
-    one.redact();
+    let one = concealed(one, Audience::Administrator);
     let mut fields = one.fields();
-    fields.retain(|name, _| !one.kind().info().secrets.contains(&name.as_str()));
+    fields.retain(|name, _| !one.kind().info().marked.write_only.contains(&name.as_str()));
     fields
 }
 

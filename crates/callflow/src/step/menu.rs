@@ -203,7 +203,7 @@ impl Menu {
     }
 }
 
-fn is_choice(outcome: &str) -> bool {
+pub(super) fn is_choice(outcome: &str) -> bool {
     !outcome.is_empty() && outcome.bytes().all(|b| b.is_ascii_digit() || b == b'*' || b == b'#')
 }
 

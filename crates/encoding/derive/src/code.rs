@@ -5,6 +5,7 @@ use quote::quote;
 use syn::punctuated::Punctuated;
 use syn::{Field as SynField, Ident, Token};
 
+use crate::marks;
 use crate::numbered::{Field, Numbered, Variant};
 
 /// The impl for a newtype that is encoded as its only field.
@@ -44,6 +45,11 @@ pub(crate) fn transparent(name: &Ident, fields: &Punctuated<SynField, Token![,]>
                 #inner::shift_times(&mut self.0, by_ms);
             }
 
+            #[inline]
+            fn conceal(&mut self, from: ::tandem_encoding::Audience) {
+                #inner::conceal(&mut self.0, from);
+            }
+
             fn put_field(&self, number: u32, to: &mut ::tandem_encoding::Writer) {
                 #inner::put_field(&self.0, number, to);
             }
@@ -62,10 +68,17 @@ pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream
     let (members, variables) = (members(fields), variables(fields));
     let absent: Vec<TokenStream> = fields.iter().map(absent).collect();
     let shift = shift_times(&quote!(Self), fields);
+    let (lists, conceal) = (marks::lists(fields), marks::conceal(&quote!(Self), fields));
     quote! {
         #[automatically_derived]
         impl ::tandem_encoding::Record for #name {
             const SHAPE: ::tandem_encoding::Shape = ::tandem_encoding::Shape::Bytes;
+            #lists
+
+            #[inline]
+            fn conceal(&mut self, _from: ::tandem_encoding::Audience) {
+                match self { #conceal }
+            }
 
             fn put(&self, to: &mut ::tandem_encoding::Writer) {
                 let Self { #(#members: #variables),* } = self;
@@ -133,6 +146,9 @@ pub(crate) fn of_enum(name: &Ident, variants: &[Numbered<Variant>]) -> TokenStre
     let shifts = variants
         .iter()
         .map(|Numbered { item: Variant { name, fields }, .. }| shift_times(&quote!(Self::#name), fields));
+    let conceals = variants
+        .iter()
+        .map(|Numbered { item: Variant { name, fields }, .. }| marks::conceal(&quote!(Self::#name), fields));
     quote! {
         #[automatically_derived]
         impl ::tandem_encoding::Record for #name {
@@ -159,6 +175,11 @@ pub(crate) fn of_enum(name: &Ident, variants: &[Numbered<Variant>]) -> TokenStre
             #[inline]
             fn shift_times(&mut self, _by_ms: i64) {
                 match self { #(#shifts)* }
+            }
+
+            #[inline]
+            fn conceal(&mut self, _from: ::tandem_encoding::Audience) {
+                match self { #(#conceals)* }
             }
         }
     }

@@ -1,15 +1,16 @@
 //! `#[derive(Record)]`. Each field and variant has a number: `#[n(3)]`. One that was added after the first state
 //! machine version also names the version that introduced it: `#[n(3, since = 2)]`. A newtype whose field has no number
-//! is encoded as that field.
+//! is encoded as that field. `#[field(…)]` says who may see a field.
 
 mod code;
+mod marks;
 mod numbered;
 
 use proc_macro::TokenStream;
 use syn::{Data, DeriveInput, Error, Fields};
 
 /// Implements `tandem_encoding::Record`.
-#[proc_macro_derive(Record, attributes(n, calendar_date))]
+#[proc_macro_derive(Record, attributes(n, calendar_date, field))]
 pub fn record(input: TokenStream) -> TokenStream {
     let input = syn::parse_macro_input!(input as DeriveInput);
     expand(&input).unwrap_or_else(Error::into_compile_error).into()

@@ -4,6 +4,8 @@ use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident};
 use syn::{Attribute, DataEnum, Error, Fields, FieldsUnnamed, Ident, LitInt, Token};
 
+use crate::marks::Marks;
+
 /// A field or variant with its number.
 pub(crate) struct Numbered<T> {
     pub(crate) number: u32,
@@ -18,6 +20,7 @@ pub(crate) struct Field {
     pub(crate) variable: Ident,
     /// `#[calendar_date]`: `Record::shift_times` leaves the field as it is.
     pub(crate) is_calendar_date: bool,
+    pub(crate) marks: Marks,
 }
 
 pub(crate) struct Variant {
@@ -35,7 +38,12 @@ pub(crate) fn fields(fields: &Fields) -> syn::Result<Vec<Numbered<Field>>> {
         let member =
             field.ident.as_ref().map_or_else(|| tuple_index.to_token_stream(), ToTokens::to_token_stream);
         let is_calendar_date = field.attrs.iter().any(|attribute| attribute.path().is_ident("calendar_date"));
-        let field_of = Field { member, variable: format_ident!("field_{at}"), is_calendar_date };
+        let field_of = Field {
+            member,
+            variable: format_ident!("field_{at}"),
+            is_calendar_date,
+            marks: Marks::of(field)?,
+        };
         numbered(&field.attrs, field, field_of)
     };
     sorted_by_number(fields.iter().enumerate().map(of).collect::<syn::Result<_>>()?, fields)

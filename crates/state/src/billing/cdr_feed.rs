@@ -39,6 +39,7 @@ pub struct CdrFeed {
     /// long; if omitted, the feed keeps its secret, or gets a random one. For PostgreSQL, the user's password, which
     /// must be given again when `url` changes. Example: `"k3Jq8vXw2LpR7tYz"`.
     #[n(4)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub secret: Secret,
@@ -137,7 +138,6 @@ impl CdrFeed {
 impl Resource for CdrFeed {
     const NOUN: &'static str = "CDR feed";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["secret"];
     const COMPLETES_SECRETS: bool = true;
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
     const LISTS_LIVE_FIELDS: bool = true;
@@ -215,10 +215,6 @@ impl Resource for CdrFeed {
             self.secret = Secret(edge.generate_secret());
         }
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.secret = Secret::default();
     }
 }
 

@@ -31,7 +31,12 @@ pub struct Callflow {
     pub start: String,
     /// Steps. All steps of the flow, keyed by step name. Example: `{"greet":{"play":{"prompt":"welcome"}}}`.
     #[n(3)]
+    #[field(for_admins, with = conceal_pins)]
     pub steps: BTreeMap<String, Step>,
+}
+
+fn conceal_pins(steps: &mut BTreeMap<String, Step>) {
+    steps.values_mut().for_each(Step::conceal_pins);
 }
 
 impl Callflow {

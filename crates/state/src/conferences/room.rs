@@ -31,11 +31,13 @@ pub struct Conference {
     /// Participant PIN. 4 to 12 digits that a caller must enter to join. If empty, callers join without a PIN.
     /// Example: `"4711"`.
     #[n(2)]
+    #[field(pin)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub pin: String,
     /// Moderator PIN. 4 to 12 digits that make a caller a moderator. Requires `pin`, and neither PIN may start with the
     /// other. Example: `"908172"`.
     #[n(3)]
+    #[field(pin)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub moderator_pin: String,
     /// Moderators. Extensions that join as moderators and need no PIN. Example: `["101"]`.

@@ -92,7 +92,7 @@ macro_rules! tenant_spec {
             fn export(state: &State, id: TenantId, tenant: &Tenant, with_secrets: bool) -> TenantSpec {
                 let mut own = with_current_balance(state, id, tenant);
                 if !with_secrets {
-                    own.redact_for_export();
+                    crate::Record::conceal(&mut own, Audience::Export);
                 }
                 TenantSpec {
                     own: Submitted::all(&own),

@@ -19,6 +19,7 @@ pub struct Login {
     /// Password. 1 to 128 bytes, without double quotes, backslashes or line breaks. If omitted, the stored password
     /// stays, provided that the user name is unchanged (and, for a mail relay or calendar, the server).
     #[n(2)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub password: Secret,

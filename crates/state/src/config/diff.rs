@@ -252,7 +252,7 @@ impl Planner<'_> {
         let kind = wanted.kind();
         let former = of.id.and_then(|id| self.state.config().get(kind, id, &wanted.key()));
         let mut redacted = former.filter(|_| kind.info().completes_secrets).map(DynResource::boxed);
-        redacted.iter_mut().for_each(|one| one.redact());
+        redacted.iter_mut().for_each(|one| one.conceal_from(super::Audience::Export));
         let merged = wanted.merge_over(redacted.as_deref().or(former));
         let mut now =
             merged.map_err(|error| PlanError { what: path(), why: reason!(BadFormat, "{error}") })?;

@@ -20,8 +20,7 @@ use crate::tables::State;
 pub struct ResourceType {
     pub noun: &'static str,
     pub key: &'static str,
-    pub secrets: &'static [&'static str],
-    pub private: &'static [&'static str],
+    pub marked: tandem_encoding::MarkedFields,
     pub stats: &'static [StatField],
     pub live_fields: &'static [LiveField],
     pub lists_live_fields: bool,
@@ -46,8 +45,7 @@ impl ResourceType {
         ResourceType {
             noun: T::NOUN,
             key: T::KEY,
-            secrets: T::SECRETS,
-            private: T::PRIVATE,
+            marked: T::MARKED,
             stats: T::STATS,
             live_fields: T::LIVE_FIELDS,
             lists_live_fields: T::LISTS_LIVE_FIELDS,
@@ -141,8 +139,7 @@ erased! {
     fn is_ordered(&self, state: &State, tenant: TenantId) -> bool { Resource::is_ordered(self, state, tenant) }
     fn check_at(&self, apply_version: u16) -> Checked { Resource::check_at(self, apply_version) }
     fn check_owner(&self, is_provider: bool) -> Checked { Resource::check_owner(self, is_provider) }
-    fn redact(&mut self) { Resource::redact(self) }
-    fn redact_for_export(&mut self) { Resource::redact_for_export(self) }
+    fn conceal_from(&mut self, audience: super::Audience) { self.conceal(audience) }
     fn keep_runtime_fields(&mut self, former: &DynResource) { Resource::keep_runtime_fields(self, former.typed()) }
     fn ends_sessions(&self, now: &DynResource) -> bool { Resource::ends_sessions(self, now.typed()) }
 

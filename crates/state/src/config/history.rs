@@ -66,21 +66,9 @@ fn has_history(kind: Kind) -> bool {
 }
 
 fn without_secrets(one: &DynResource) -> AnyResource {
-    let mut redacted = one.boxed();
-    redacted.redact();
-    let mut one = redacted.to_any();
-    // `redact` leaves these digests, and the secrets that an administrator may read. The archive is not encrypted.
-    match &mut one {
-        AnyResource::Extension(one) => {
-            one.secret = Default::default();
-            one.calendar.iter_mut().for_each(|calendar| calendar.url.clear());
-        }
-        AnyResource::Conference(one) => (one.pin, one.moderator_pin) = Default::default(),
-        AnyResource::User(one) => one.password_hash = Default::default(),
-        AnyResource::Device(one) => (one.phone, one.former) = Default::default(),
-        _ => {}
-    }
-    one
+    let mut concealed = one.boxed();
+    concealed.conceal_from(super::Audience::History);
+    concealed.to_any()
 }
 
 /// Whether an extension's calendar link is replaced or removed. The history does not keep the former one.

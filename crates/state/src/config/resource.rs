@@ -220,12 +220,8 @@ pub trait Resource:
     const NOUN: &'static str;
     /// The field that identifies a resource within its tenant.
     const KEY: &'static str;
-    /// Write-only fields.
-    const SECRETS: &'static [&'static str] = &[];
     /// Whether [`Resource::complete`] alone decides which stored secrets stay, also when an apply file omits them.
     const COMPLETES_SECRETS: bool = false;
-    /// Fields that a user can see only on the user's own extension.
-    const PRIVATE: &'static [&'static str] = &[];
     /// Read-only numeric fields that the API adds, such as current usage.
     const STATS: &'static [StatField] = &[];
     /// Read-only status fields that the API adds when a single resource is requested.
@@ -300,14 +296,6 @@ pub trait Resource:
     /// The resource with the defaults that the state machine adds in this state. `None` if it adds none.
     fn with_stored_defaults(&self, _state: &State) -> Option<Self> {
         None
-    }
-
-    /// Removes secrets that are usable in plain text. Digests may stay.
-    fn redact(&mut self) {}
-
-    /// [`Resource::redact`] for an export, which also keeps the digests in nested objects.
-    fn redact_for_export(&mut self) {
-        self.redact();
     }
 
     /// A value that must be unique among the resources of this type across all tenants, such as a DID.

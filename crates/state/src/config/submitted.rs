@@ -42,7 +42,7 @@ impl SubmittedFields {
     fn exported(one: &DynResource, with_secrets: bool) -> SubmittedFields {
         let mut one = one.boxed();
         if !with_secrets {
-            one.redact_for_export();
+            one.conceal_from(super::Audience::Export);
         }
         one.omit_switched_state(&|_| false);
         SubmittedFields::all(&*one)

@@ -40,6 +40,7 @@ pub struct Crm {
     /// Secrets. The values of the template's secret parameters, by name. An omitted secret stays, provided that the
     /// template and the URL are unchanged. An empty one is removed. Example: `{"api_key":"7f3c9a1e5b"}`.
     #[n(5)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schema(write_only, value_type = BTreeMap<String, String>)]
     pub secrets: BTreeMap<String, Secret>,
@@ -83,7 +84,6 @@ fn check_values<'a>(
 impl Resource for Crm {
     const NOUN: &'static str = "CRM";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["secrets"];
     const COMPLETES_SECRETS: bool = true;
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
     const LISTS_LIVE_FIELDS: bool = true;
@@ -122,10 +122,6 @@ impl Resource for Crm {
         self.secrets.retain(|_, secret| !secret.0.is_empty());
         self.parameters.retain(|_, value| !value.is_empty());
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.secrets.clear();
     }
 
     fn refers_to(&self) -> Vec<Reference> {

@@ -23,6 +23,7 @@ pub struct OldProvisioning {
     /// Password. The HTTP password that the phones have: 1 to 128 bytes. If omitted, the stored password stays,
     /// provided that the user name is unchanged.
     #[n(2)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub password: Secret,

@@ -57,6 +57,7 @@ pub struct MailOauth {
     /// Client secret. If omitted, the stored secret stays, provided that the token URL and the relay's server are
     /// unchanged.
     #[n(4)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub client_secret: Secret,
@@ -181,11 +182,6 @@ impl Resource for MailRelay {
             keep_secret(&mut oauth.client_secret, stored.map(|stored| &stored.client_secret));
         }
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.auth.iter_mut().for_each(|auth| auth.password = Default::default());
-        self.oauth.iter_mut().for_each(|oauth| oauth.client_secret = Secret::default());
     }
 }
 

@@ -39,6 +39,7 @@ pub struct SharedMailbox {
     /// PIN. 4 to 12 digits that open the mailbox from any phone. If omitted, an existing mailbox keeps its PIN; an empty
     /// string removes it. A new PIN clears a lockout. Example: `"258046"`.
     #[n(3)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(write_only, value_type = Option<String>)]
     pub pin: Option<Secret>,
@@ -190,7 +191,6 @@ impl Extension {
 impl Resource for SharedMailbox {
     const NOUN: &'static str = "mailbox";
     const KEY: &'static str = "number";
-    const SECRETS: &'static [&'static str] = &["pin"];
     const LIVE_FIELDS: &'static [LiveField] = &[LiveField {
         name: "pin_locked",
         description: "PIN lockout. Whether the PIN is refused after too many wrong ones. Example: `false`.",
@@ -234,10 +234,6 @@ impl Resource for SharedMailbox {
         self.members.sort();
         self.members.dedup();
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.pin = None;
     }
 
     fn keep_runtime_fields(&mut self, former: &SharedMailbox) {

@@ -50,6 +50,7 @@ pub struct NumberSupplier {
     /// API key. The Telnyx API key or the Twilio auth token. If omitted, the stored key stays, provided that the URL is
     /// unchanged.
     #[n(4)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub api_key: Secret,
@@ -165,7 +166,6 @@ impl NumberSupplier {
 impl Resource for NumberSupplier {
     const NOUN: &'static str = "number supplier";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["api_key"];
     const COMPLETES_SECRETS: bool = true;
     const PROVIDER_OWNED: bool = true;
     const MAX: usize = PARTNERS_MAX;
@@ -214,10 +214,6 @@ impl Resource for NumberSupplier {
         let same = former.filter(|former| (former.kind, &former.url) == (self.kind, &self.url));
         keep_secret(&mut self.api_key, same.map(|former| &former.api_key));
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.api_key = Secret::default();
     }
 
     fn refers_to(&self) -> Vec<Reference> {

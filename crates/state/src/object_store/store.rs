@@ -71,6 +71,7 @@ pub struct ObjectStore {
     pub access_key_id: String,
     /// Secret access key. If omitted, the stored key stays, provided that the URL is unchanged.
     #[n(7)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub secret_access_key: Secret,
@@ -98,6 +99,7 @@ pub struct ObjectStore {
     /// Backup passphrase. Encrypts the backups, and has at least 12 characters. No backup can be restored without it.
     /// If omitted, the stored passphrase stays.
     #[n(13)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub backup_passphrase: Secret,
@@ -273,7 +275,6 @@ fn backups(state: &State, _: TenantId, name: &str) -> Value {
 impl Resource for ObjectStore {
     const NOUN: &'static str = "object store";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["secret_access_key", "backup_passphrase"];
     const COMPLETES_SECRETS: bool = true;
     const LIVE_FIELDS: &'static [LiveField] = &[
         CounterpartError::field::<Self>(),
@@ -373,9 +374,5 @@ impl Resource for ObjectStore {
         keep_secret(&mut self.backup_passphrase, former.map(|former| &former.backup_passphrase));
         self.checksum = self.checksum.or_else(|| former?.checksum).filter(|one| *one != UploadChecksum::None);
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        (self.secret_access_key, self.backup_passphrase) = Default::default();
     }
 }

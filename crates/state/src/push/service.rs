@@ -74,6 +74,7 @@ pub struct PushService {
     /// Private key. A PKCS #8 key in PEM: Apple's `.p8` file, or the service account's `private_key`. For Web Push,
     /// Tandem generates it. If omitted, the stored key stays, provided that the kind and the URLs are unchanged.
     #[n(7)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub private_key: Secret,
@@ -136,7 +137,6 @@ impl PushService {
 impl Resource for PushService {
     const NOUN: &'static str = "push service";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["private_key"];
     const COMPLETES_SECRETS: bool = true;
     const STATS: &'static [StatField] = &[StatField {
         name: "phones",
@@ -199,9 +199,5 @@ impl Resource for PushService {
                 keys.map_err(|why| ValidationError::new("private_key", reason!(BadCertificate, "{why}")))?;
         }
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.private_key = Secret::default();
     }
 }

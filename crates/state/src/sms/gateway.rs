@@ -71,6 +71,7 @@ pub struct SmsGateway {
     /// Secret. The SMPP password, the Telnyx API key or the Twilio auth token. If omitted, the stored secret stays,
     /// provided that the URL is unchanged.
     #[n(5)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub secret: Secret,
@@ -218,7 +219,6 @@ fn ensure(holds: bool, field: &'static str, why: Reason) -> Result<(), Validatio
 impl Resource for SmsGateway {
     const NOUN: &'static str = "SMS gateway";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["secret"];
     const COMPLETES_SECRETS: bool = true;
     const STATS: &'static [StatField] = &[StatField {
         name: "queued",
@@ -268,10 +268,6 @@ impl Resource for SmsGateway {
         let same = former.filter(|former| (former.kind, &former.url) == (self.kind, &self.url));
         keep_secret(&mut self.secret, same.map(|former| &former.secret));
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.secret = Secret::default();
     }
 
     fn refers_to(&self) -> Vec<Reference> {

@@ -25,6 +25,7 @@ pub struct SpeechService {
     /// API key. Sent as a bearer token. A local server may need none. If omitted, the stored key stays, provided that
     /// the URL is unchanged.
     #[n(3)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub api_key: Secret,
@@ -97,7 +98,6 @@ impl SpeechService {
 impl Resource for SpeechService {
     const NOUN: &'static str = "speech service";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["api_key"];
     const COMPLETES_SECRETS: bool = true;
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
     const LISTS_LIVE_FIELDS: bool = true;
@@ -148,10 +148,6 @@ impl Resource for SpeechService {
             former.filter(|former| former.url == self.url).map(|former| &former.api_key),
         );
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.api_key = Secret::default();
     }
 }
 

@@ -42,6 +42,7 @@ pub struct StirShaken {
     /// Private key. The certificate's P-256 key in PEM, without a passphrase. If omitted, the stored key stays, provided
     /// that there is a certificate. Example: `"-----BEGIN EC PRIVATE KEY-----\nMHcC..."`.
     #[n(4)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub private_key: Secret,
@@ -216,7 +217,6 @@ fn live(state: &State, name: &str, value: fn(&StirShaken) -> Option<String>) -> 
 impl Resource for StirShaken {
     const NOUN: &'static str = "STIR/SHAKEN profile";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["private_key"];
     const COMPLETES_SECRETS: bool = true;
     const LIVE_FIELDS: &'static [LiveField] = &[
         LiveField {
@@ -274,10 +274,6 @@ impl Resource for StirShaken {
         self.check()?;
         self.expires = edge.check_stir_certificates(self)?;
         self.check_expiry(former, edge.now())
-    }
-
-    fn redact(&mut self) {
-        self.private_key = Secret::default();
     }
 
     fn refers_to(&self) -> Vec<Reference> {

@@ -21,6 +21,7 @@ pub struct StreamToken {
     /// Secret. 16 to 128 characters without spaces. If omitted, the stored secret stays.
     /// Example: `"4f1c9a7e5b3d48e2a6c0d9b8e7f6a5b4"`.
     #[n(2)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub secret: Secret,
@@ -29,7 +30,6 @@ pub struct StreamToken {
 impl Resource for StreamToken {
     const NOUN: &'static str = "stream token";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["secret"];
     const MAX: usize = TOKENS_MAX;
 
     fn key(&self) -> &str {
@@ -57,9 +57,5 @@ impl Resource for StreamToken {
     ) -> Result<(), ValidationError> {
         keep_secret(&mut self.secret, former.map(|former| &former.secret));
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.secret = Secret::default();
     }
 }

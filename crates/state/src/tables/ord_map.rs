@@ -175,6 +175,10 @@ impl<K: Record + Ord + Clone, V: Record + Clone> Record for OrdMap<K, V> {
     fn shift_times(&mut self, by_ms: i64) {
         self.0.shift_times(by_ms);
     }
+
+    fn conceal(&mut self, from: tandem_encoding::Audience) {
+        self.0.conceal(from);
+    }
 }
 
 #[cfg(test)]

@@ -18,6 +18,7 @@ pub struct Calendar {
     /// `inner_networks`. Omit it for a `mailbox`.
     /// Example: `"https://calendar.example.com/ann/meetings/"`.
     #[n(1)]
+    #[field(pin)]
     pub url: String,
     /// Credentials. The user name and password for the calendar server. Omit them if the calendar needs no login.
     #[n(2)]

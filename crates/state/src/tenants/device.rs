@@ -45,6 +45,7 @@ pub struct Device {
     /// Provisioning secret. 16 to 128 bytes that the phone must present to fetch its configuration. The device's SIP
     /// password is derived from it. If omitted, an existing device keeps its secret and a new one gets a random secret.
     #[n(5)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub secret: Secret,
@@ -55,11 +56,13 @@ pub struct Device {
     pub keys: Vec<String>,
     /// Digests of the device's SIP password, which is derived from `secret`. The user name is the MAC address.
     #[n(7, since = 2)]
+    #[field(digest)]
     #[serde(skip)]
     pub phone: Digests,
     /// Digests of the previous SIP password. They stay valid until the phone fetches the new one, or until
     /// `former_until`.
     #[n(8, since = 2)]
+    #[field(digest)]
     #[serde(skip)]
     pub former: Digests,
     #[n(9, since = 2)]
@@ -124,7 +127,6 @@ pub struct Secret(pub String);
 impl Resource for Device {
     const NOUN: &'static str = "device";
     const KEY: &'static str = "mac";
-    const SECRETS: &'static [&'static str] = &["secret"];
     const STATS: &'static [StatField] = &[StatField {
         name: "surplus_keys",
         description: "Surplus keys. The number of keys that find no room on the phone and its modules. \
@@ -227,10 +229,6 @@ impl Resource for Device {
             self.fetched.is_none() && !state.index().claims.contains_key(&(Kind::Device, self.mac.clone()));
         (is_new && self.managed_security.is_none() && !legacy::predates_phone_security(state))
             .then(|| Device { managed_security: Some(true), ..self.clone() })
-    }
-
-    fn redact(&mut self) {
-        self.secret = Secret::default();
     }
 
     fn is_ordered(&self, state: &State, tenant: TenantId) -> bool {

@@ -36,6 +36,7 @@ pub struct Extension {
     /// Password digests. The HA1 digests against which Tandem checks the SIP password. Give them in place of
     /// `password`, for example when you import an export.
     #[n(3)]
+    #[field(digest)]
     #[serde(rename = "password_digest", skip_serializing_if = "Digests::is_none")]
     #[schema(write_only)]
     pub secret: Digests,
@@ -48,6 +49,7 @@ pub struct Extension {
     /// digests. If omitted, an existing extension keeps its password. Changing it removes the extension's
     /// registrations. With `logins`, their registrations stay, and an empty string removes the password.
     #[n(5)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "PlainPassword::is_none")]
     #[schema(write_only)]
     pub password: PlainPassword,
@@ -55,6 +57,7 @@ pub struct Extension {
     /// another system. Changing or removing one removes its registrations. If omitted, an existing extension keeps its
     /// logins. Example: `[{"username":"T2_101","realm":"asterisk","password":"plum-kettle-47"}]`.
     #[n(210, since = 5)]
+    #[field(private)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub logins: Option<Vec<crate::config::SipLogin>>,
     /// Digest algorithm. Set `md5` for phones that fail when a challenge also offers SHA-256. If omitted, Tandem offers
@@ -90,6 +93,7 @@ pub struct Extension {
     /// Call forwarding. Where the extension's calls go: always, when busy, on no answer, or when unreachable. If
     /// omitted, calls are not forwarded.
     #[n(13, since = 2)]
+    #[field(private)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forward: Option<Box<Forward>>,
     /// Call recording. Selects the calls of the extension that are recorded. Requires the tenant's `recording` quota.
@@ -100,6 +104,7 @@ pub struct Extension {
     /// Blocked callers. Up to 200 caller numbers whose calls are rejected. The entry `anonymous` rejects all callers
     /// that present no number. Example: `["anonymous","+442079460999"]`.
     #[n(15, since = 2)]
+    #[field(private)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub refuses: Vec<String>,
     /// Disable call waiting. A second call gets 486 Busy Here.
@@ -121,12 +126,14 @@ pub struct Extension {
     /// Speed dials. Maps keys of one or two digits to numbers. The user dials `*7` followed by the key.
     /// Example: `{"1":"102","20":"+442079460123"}`.
     #[n(18, since = 2)]
+    #[field(private)]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub speed_dials: BTreeMap<String, String>,
     /// PIN. 4 to 12 digits that the user enters for hot desking, for voicemail, and with `asks_pin` for calls. If
     /// omitted, an existing extension keeps its PIN; an empty string removes it. A new PIN clears a lockout.
     /// Example: `"4711"`.
     #[n(19, since = 2)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(write_only, value_type = Option<String>)]
     pub pin: Option<Secret>,
@@ -143,6 +150,7 @@ pub struct Extension {
     /// Calendar. While this calendar shows a busy event, the extension is treated as in do not disturb. If omitted, no
     /// calendar is read.
     #[n(22, since = 2)]
+    #[field(for_admins, private)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub calendar: Option<Box<Calendar>>,
     /// The end of the current busy period in the calendar.
@@ -174,16 +182,19 @@ pub struct Extension {
     /// Mobile number. The E.164 number to which a handover moves the extension's live call. The extension pays for the
     /// call to it. If empty, the extension has no handover. Example: `"+447700900101"`.
     #[n(30, since = 4)]
+    #[field(private)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub mobile: String,
     /// Also ring the mobile. `mobile` rings with the extension's phones, and accepts a call with 1. If omitted, the
     /// setting is kept.
     #[n(212, since = 6)]
+    #[field(private)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ring_mobile: Option<bool>,
     /// Mobile hours. Up to 20 periods in the tenant's time zone to which `ring_mobile` is limited. If omitted, they are
     /// kept; with an empty list, the mobile always rings. Example: `["Mon-Fri 08:00-18:00"]`.
     #[n(213, since = 6)]
+    #[field(private)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub mobile_hours: Option<Vec<OpeningHours>>,
@@ -191,11 +202,13 @@ pub struct Extension {
     /// forward. The entry `internal` exempts all extensions from `forward.always`. If omitted, they are kept; an empty
     /// list removes them. Example: `["102"]`.
     #[n(214, since = 6)]
+    #[field(private)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forward_except: Option<Vec<String>>,
     /// Forwards for internal callers. Each one that is set takes the place of that in `forward` when an extension
     /// calls. If omitted, they are kept; an empty object removes them.
     #[n(215, since = 6)]
+    #[field(private)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forward_internal: Option<Box<Forward>>,
     /// DTMF fallback. How Tandem sends DTMF if RFC 4733 events are not negotiated: `info`, which is the default, or
@@ -207,6 +220,7 @@ pub struct Extension {
     /// Voicemail. The settings of the extension's mailbox. If omitted, an existing extension keeps them; an empty object
     /// removes them.
     #[n(100, since = 5)]
+    #[field(private)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub voicemail: Option<Box<crate::config::MailboxSettings>>,
     /// Wrong PINs that PSTN callers have entered for its mailbox.
@@ -303,21 +317,6 @@ pub struct PlainPassword(pub Option<String>);
 impl Resource for Extension {
     const NOUN: &'static str = "extension";
     const KEY: &'static str = "number";
-    const SECRETS: &'static [&'static str] = &["password", "password_digest", "pin"];
-    const PRIVATE: &'static [&'static str] = &[
-        "forward",
-        "forward_except",
-        "forward_internal",
-        "ring_mobile",
-        "mobile_hours",
-        "refuses",
-        "speed_dials",
-        "mobile",
-        "voicemail",
-        "calendar",
-        "calendar_error",
-        "logins",
-    ];
     const STATS: &'static [StatField] = &[StatField {
         name: "registrations",
         description: "Registrations. The number of contacts that are currently registered. Example: `2`.",
@@ -452,18 +451,6 @@ impl Resource for Extension {
             self.busy_until = if is_same { former.busy_until } else { ClusterTime(0) };
         }
         self.complete_passwords(former, domain, edge)
-    }
-
-    fn redact(&mut self) {
-        self.redact_for_export();
-        self.logins.iter_mut().flatten().for_each(|login| login.secret = Digests::default());
-    }
-
-    fn redact_for_export(&mut self) {
-        if let Some(auth) = self.calendar.as_mut().and_then(|calendar| calendar.auth.as_mut()) {
-            auth.password = Default::default();
-        }
-        self.pin = None;
     }
 
     fn keep_runtime_fields(&mut self, former: &Extension) {

@@ -157,6 +157,7 @@ pub struct Tenant {
     /// Account codes. Whether outbound calls need an account code, and which are allowed. If omitted, an existing
     /// tenant keeps its rule; an empty object removes it.
     #[n(190, since = 5)]
+    #[field(for_admins)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub account_codes: Option<Box<AccountCodes>>,
     /// Music on hold. The tenant's file that held and parked parties hear, and that plays wherever a queue, ring group
@@ -491,10 +492,6 @@ impl Resource for Tenant {
     fn keep_runtime_fields(&mut self, former: &Tenant) {
         self.staged = former.staged;
         self.moving = former.moving;
-    }
-
-    fn redact(&mut self) {
-        self.old_provisioning.iter_mut().for_each(|login| login.password = Default::default());
     }
 
     fn claim(&self) -> Option<&str> {

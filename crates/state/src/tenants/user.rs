@@ -50,6 +50,7 @@ pub struct User {
     /// Password hash. An Argon2id hash as a PHC string, with 19 to 64 MiB, 1 to 4 passes and 1 to 4 lanes. Give it in
     /// place of `password`, for example when you import an export.
     #[n(6)]
+    #[field(digest)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub password_hash: Secret,
@@ -57,12 +58,14 @@ pub struct User {
     /// refused. If omitted, an existing user keeps the password; a user without one needs a login link. Changing it
     /// ends the user's sessions.
     #[n(7)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "PlainPassword::is_none")]
     #[schema(write_only)]
     pub password: PlainPassword,
     /// TOTP secret. The secret for two-factor authentication (RFC 6238), as 16 to 128 characters of base 32. If
     /// omitted, an existing user keeps the secret.
     #[n(8)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub totp: Secret,
@@ -92,6 +95,7 @@ pub struct User {
     pub language: Option<String>,
     /// The SHA-256 of each unused recovery code, in hexadecimal. A code replaces one TOTP code.
     #[n(161, since = 5)]
+    #[field(secret)]
     #[serde(skip)]
     pub recovery_codes: Vec<Secret>,
 }
@@ -169,7 +173,6 @@ impl fmt::Display for UserRole {
 impl Resource for User {
     const NOUN: &'static str = "user";
     const KEY: &'static str = "email";
-    const SECRETS: &'static [&'static str] = &["password", "password_hash", "totp"];
     const STATS: &'static [StatField] = &[
         StatField {
             name: "sessions",
@@ -322,11 +325,6 @@ impl Resource for User {
         }
         complete_name(&mut self.language, former.and_then(|former| former.language.as_ref()));
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        self.totp = Secret::default();
-        self.recovery_codes.clear();
     }
 
     fn claim(&self) -> Option<&str> {

@@ -36,7 +36,6 @@ use crate::calls::DtmfFallback;
 use crate::config::credentials::{self, Login};
 use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, StatField, ValidationError};
 use crate::registrations::Transport;
-use crate::tenants::device::Secret;
 
 /// A SIP trunk to a PSTN carrier or another switch, for outbound and inbound calls. Operators manage trunks, and all
 /// tenants share those without a `tenant`.
@@ -509,12 +508,6 @@ impl Resource for Trunk {
     fn refers_to(&self) -> Vec<Reference> {
         let decks = self.inbound_rate_deck.iter().chain([&self.rate_deck]).filter(|deck| !deck.is_empty());
         decks.map(|deck| Reference { kind: Kind::RateDeck, key: deck.clone() }).collect()
-    }
-
-    fn redact(&mut self) {
-        if let Some(auth) = &mut self.auth {
-            auth.password = Secret::default();
-        }
     }
 }
 

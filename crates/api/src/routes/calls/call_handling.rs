@@ -81,7 +81,7 @@ impl CallHandling {
     fn of(extension: &Extension, hides_calendar: bool) -> CallHandling {
         let forward = extension.forward.as_deref().cloned().unwrap_or_default();
         let mut shown = extension.clone();
-        shown.redact();
+        tandem_state::Record::conceal(&mut shown, tandem_state::config::Audience::Administrator);
         let Extension { do_not_disturb, one_call, refuses, speed_dials, calendar, pin, .. } = shown;
         let calendar_error = calendar.as_deref().and_then(Calendar::failure).map(str::to_owned);
         CallHandling {

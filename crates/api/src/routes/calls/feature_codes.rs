@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use tandem_billing::cdr::variant_name;
 use tandem_state::config::{AccountCodes, CodePreset, CodeTable, DialRules, FeatureCodes, Resource, Tenant};
-use tandem_state::{State, emergency};
+use tandem_state::{Record, State, emergency};
 use utoipa::ToSchema;
 
 use crate::change::JsonRequest;
@@ -90,7 +90,9 @@ async fn get(
     Path(tenant): Path<String>,
 ) -> Result<JsonResponse<FeatureCodesView>, Problem> {
     let (_, config) = session.tenant(&tenant)?;
-    Ok(session.respond(FeatureCodesView::of(&session.view, config)))
+    let mut shown = config.clone();
+    shown.conceal(crate::staff::audience(&session));
+    Ok(session.respond(FeatureCodesView::of(&session.view, &shown)))
 }
 
 /// Set the feature codes

@@ -1,19 +1,23 @@
 //! Compares the versions of a resource field by field, and takes a change back.
 
 use serde_json::{Map, Value};
-use tandem_state::config::AnyResource;
 use tandem_state::config::history::RecordedChange;
+use tandem_state::config::{AnyResource, Audience};
 use tandem_state::{State, TenantId};
 
-use crate::routes::resources::public_fields;
+use crate::routes::resources::{concealed, public_fields};
 use crate::views::changes::FieldChange;
 use crate::views::tenant_name;
 use crate::views::trash::kind_name;
 
 /// The resource before and after the change. A version that does not exist is null.
 pub(super) fn versions(change: &RecordedChange) -> [Value; 2] {
+    versions_for(change, Audience::Administrator)
+}
+
+fn versions_for(change: &RecordedChange, audience: Audience) -> [Value; 2] {
     let shown = |one: &AnyResource| {
-        let mut fields = public_fields(one.erased());
+        let mut fields = public_fields(&*concealed(one.erased(), audience));
         // The history does not keep a calendar's link. Without a mark in its place, a new calendar would be no change.
         let calendar = fields.get_mut("calendar").and_then(Value::as_object_mut);
         if let Some(calendar) = calendar.filter(|own| !own.contains_key("mailbox")) {
@@ -97,9 +101,14 @@ pub(super) fn patch(now: &Value, wanted: &Value) -> Map<String, Value> {
 pub(crate) fn of(view: &State, change: &RecordedChange, is_limited: bool) -> Vec<FieldChange> {
     let [mut before, mut after] = versions(change);
     let (is_update, mut hidden) = (before.is_object() && after.is_object(), change.secrets.clone());
-    for name in crate::staff::hidden_fields(change.kind).iter().filter(|_| is_limited) {
-        let [old, new] = [&mut before, &mut after].map(|one| one.as_object_mut()?.shift_remove(*name));
-        hidden.extend((is_update && old != new).then(|| (*name).to_owned()));
+    if is_limited {
+        let changed = |before: &Value, after: &Value| {
+            Vec::from_iter(patch(before, after).into_iter().map(|(name, _)| name))
+        };
+        let all = changed(&before, &after);
+        [before, after] = versions_for(change, Audience::LimitedStaff);
+        let shown = changed(&before, &after);
+        hidden.extend(all.into_iter().filter(|name| is_update && !shown.contains(name)));
     }
     let titles =
         [&after, &before].into_iter().flat_map(|one| ["display_name", "name"].map(|name| field(one, name)));

@@ -8,7 +8,7 @@ use crate::lists::{Found, Needle, Row, write_field};
 use crate::session::Session;
 
 /// Shows what [`super::to_json_for`] shows, but looks at the stored resource in place. Only a nested object can hold a
-/// secret that `Resource::SECRETS` does not name, so whatever is found in one is read again from a redacted copy.
+/// secret that the type's own marks do not name, so whatever is found in one is read again from a redacted copy.
 pub(crate) struct ResourceRow<'a> {
     pub(crate) session: &'a Session,
     pub(crate) tenant: TenantId,
@@ -17,7 +17,7 @@ pub(crate) struct ResourceRow<'a> {
 
 impl ResourceRow<'_> {
     fn hidden(&self) -> [&'static [&'static str]; 2] {
-        [self.one.kind().info().secrets, super::hidden_fields(self.session, self.one)]
+        [self.one.kind().info().marked.write_only, super::hidden_fields(self.session, self.one)]
     }
 
     fn is_hidden(&self, name: &str) -> bool {
@@ -25,12 +25,9 @@ impl ResourceRow<'_> {
     }
 
     fn live_fields(&self) -> impl Iterator<Item = &'static LiveField> {
-        self.one
-            .kind()
-            .info()
-            .live_fields
-            .iter()
-            .filter(move |live| self.one.kind().info().lists_live_fields && !self.is_hidden(live.name))
+        self.one.kind().info().live_fields.iter().filter(move |live| {
+            self.one.kind().info().lists_live_fields && super::shows_live_field(self.session, self.one, live)
+        })
     }
 
     fn live_value(&self, live: &LiveField) -> serde_json::Value {
@@ -38,9 +35,7 @@ impl ResourceRow<'_> {
     }
 
     fn redacted(&self) -> Box<DynResource> {
-        let mut one = self.one.boxed();
-        one.redact();
-        one
+        super::concealed(self.one, crate::staff::audience(self.session))
     }
 }
 

@@ -44,7 +44,7 @@ impl ExtensionChangeBody {
             return Err(Problem::invalid("numbers", "name at least one extension"));
         }
         if let Some(secret) =
-            Kind::Extension.info().secrets.iter().find(|name| self.patch.contains_key(**name))
+            Kind::Extension.info().marked.write_only.iter().find(|name| self.patch.contains_key(**name))
         {
             return Err(Problem::invalid(*secret, format!("set {secret} for each extension by itself")));
         }

@@ -51,6 +51,7 @@ pub struct RedirectService {
     pub client_id: String,
     /// Client secret. If omitted, the stored secret stays, provided that the URL is unchanged.
     #[n(5)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub client_secret: Secret,
@@ -61,6 +62,7 @@ pub struct RedirectService {
     /// Password. For Grandstream: the GDMS password. If omitted, the stored password stays, provided that the URL is
     /// unchanged.
     #[n(7)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub password: Secret,
@@ -73,7 +75,6 @@ pub struct RedirectService {
 impl Resource for RedirectService {
     const NOUN: &'static str = "redirect service";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["client_secret", "password"];
     const COMPLETES_SECRETS: bool = true;
     const PROVIDER_OWNED: bool = true;
     const MAX: usize = PARTNERS_MAX;
@@ -111,9 +112,5 @@ impl Resource for RedirectService {
         keep_secret(&mut self.client_secret, same.map(|former| &former.client_secret));
         keep_secret(&mut self.password, same.map(|former| &former.password));
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        (self.client_secret, self.password) = Default::default();
     }
 }

@@ -63,12 +63,14 @@ pub struct PaymentGateway {
     pub url: String,
     /// Secret key. The API key. If omitted, the stored key stays, provided that the URL is unchanged.
     #[n(4)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub secret_key: Secret,
     /// Webhook secret. The key with which the gateway signs its events. If omitted, the stored secret stays. Without
     /// one, all events are refused, and Tandem learns of payments only by polling.
     #[n(5)]
+    #[field(secret)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub webhook_secret: Secret,
@@ -92,7 +94,6 @@ pub struct PaymentGateway {
 impl Resource for PaymentGateway {
     const NOUN: &'static str = "payment gateway";
     const KEY: &'static str = "name";
-    const SECRETS: &'static [&'static str] = &["secret_key", "webhook_secret"];
     const COMPLETES_SECRETS: bool = true;
     const PROVIDER_OWNED: bool = true;
     const MAX: usize = PARTNERS_MAX;
@@ -128,10 +129,6 @@ impl Resource for PaymentGateway {
         keep_secret(&mut self.secret_key, same.map(|former| &former.secret_key));
         keep_secret(&mut self.webhook_secret, former.map(|former| &former.webhook_secret));
         Ok(())
-    }
-
-    fn redact(&mut self) {
-        (self.secret_key, self.webhook_secret) = Default::default();
     }
 
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {

@@ -1,4 +1,5 @@
 use super::*;
+use crate::config::Secret;
 use crate::fixture::FakeEnv;
 
 fn trunk(proxy: &str) -> Trunk {
@@ -100,7 +101,7 @@ fn a_trunk_password_is_kept_when_omitted_and_is_redacted() {
     let mut now = Trunk { auth: auth(""), ..trunk("b") };
     now.complete(Some(&former), "", &FakeEnv).unwrap();
     assert_eq!((now.check(), &now.auth), (Ok(()), &former.auth));
-    now.redact();
+    crate::Record::conceal(&mut now, crate::config::Audience::Export);
     assert_eq!(now.check().map_err(|unfit| unfit.field), Err("auth"));
     assert!(!serde_json::to_string(&now).unwrap().contains("topsecret"));
 }
