@@ -20,7 +20,7 @@ fn declarations() -> impl Iterator<Item = Declaration> {
 }
 
 pub(super) fn page() -> Page {
-    let mut page = Page::new("Alerts", "crates/state/src/alerts/kinds.rs");
+    let mut page = Page::new("Alerts", "crates/state/src/frame/alerts/kinds.rs");
     page.text(INTRODUCTION);
     let row = |Declaration { name, rule, urgency, hold_minutes, runbook, meaning }| {
         let urgency = match urgency {

@@ -29,7 +29,8 @@ pub(super) fn page() -> Page {
     page.heading(2, "Hangup causes");
     page.text(CAUSES);
     let causes =
-        source::item(include_str!("../../crates/state/src/calls/attempt.rs"), "enum Cause {").members;
+        source::item(include_str!("../../crates/state/src/telephony/calls/attempt.rs"), "enum Cause {")
+            .members;
     page.table(["Cause", "SIP status", "Q.850", "Meaning"], causes.into_iter().map(row));
     page
 }

@@ -10,11 +10,11 @@ const MECHANISM: [&str; 11] = [
     "cluster/src/recovery/offline.rs",
     "cluster/src/rpc/service.rs",
     "crates/api/src/routes/nodes/cluster_version.rs",
-    "crates/state/src/nodes/lifecycle.rs",
-    "crates/state/src/nodes/time.rs",
-    "crates/state/src/snapshot.rs",
-    "crates/state/src/streams/lifecycle.rs",
-    "crates/state/src/tenant_archive/receive.rs",
+    "crates/state/src/frame/nodes/lifecycle.rs",
+    "crates/state/src/frame/nodes/time.rs",
+    "crates/state/src/frame/snapshot.rs",
+    "crates/state/src/integrations/streams/lifecycle.rs",
+    "crates/state/src/lifecycle/tenant_archive/receive.rs",
 ];
 
 /// The Rust files below a path, other than tests and the modules `legacy`.

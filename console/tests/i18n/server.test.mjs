@@ -7,7 +7,7 @@ import ts from "typescript";
 import { SOURCES, literalOf, parseSource, sourceFiles } from "./sources.mjs";
 
 const STATE = `${SOURCES}../../crates/state/src/`;
-/** The sources that check a customer's own settings, by the start of their path. */
+/** The sources that check a customer's own settings, by the start of their path within their group. */
 const CUSTOMERS = `
   bounds calls/scheduled_call conferences/ crm/contact emergency/location emergency/numbers emergency/street hours/
   messaging/chat messaging/mailbox numbers/barring numbers/did queues/ ring_groups sms/opt_out sms/send
@@ -46,7 +46,8 @@ function refusalsOf(path) {
 test("each refusal of a customer's settings has a wording in src/i18n/server", () => {
   const wordings = ["refusals", "forms"].flatMap((name) => wordingsOf(`i18n/server/${name}.ts`));
   const paths = readdirSync(STATE, { recursive: true }).filter((path) => path.endsWith(".rs"));
-  const refusals = paths.filter((path) => CUSTOMERS.some((start) => path.startsWith(start))).flatMap(refusalsOf);
+  const isCustomers = (path) => CUSTOMERS.some((start) => path.startsWith(start, path.indexOf("/") + 1));
+  const refusals = paths.filter(isCustomers).flatMap(refusalsOf);
   assert.ok(refusals.length > 80, `only ${refusals.length} refusals were found`);
   assert.deepEqual(
     refusals.filter((text) => !wordings.some(([pattern]) => pattern.test(text))),

@@ -1,5 +1,5 @@
 // The vendors that have a provisioning template, and their common models.
-// The numbers of BLF keys follow crates/state/src/tenants/key_layout.rs. A saved phone's `surplus_keys` is authoritative.
+// The numbers of BLF keys follow crates/state/src/telephony/tenants/key_layout.rs. A saved phone's `surplus_keys` is authoritative.
 
 import type { Schemas } from "../../api";
 import { t, verbatim } from "../../i18n";

@@ -28,7 +28,8 @@ impl Patterns {
 
 static BY_CODE: LazyLock<BTreeMap<&'static str, Vec<Region>>> = LazyLock::new(|| {
     let mut regions: BTreeMap<&str, Vec<Region>> = BTreeMap::new();
-    for line in include_str!("../../data/short_numbers.txt").lines().filter(|line| !line.starts_with('#')) {
+    for line in include_str!("../../../data/short_numbers.txt").lines().filter(|line| !line.starts_with('#'))
+    {
         let mut fields = line.split('|');
         let (code, _name) = (fields.next().unwrap_or_default(), fields.next());
         let mut list = || fields.next().unwrap_or_default().split_whitespace().collect();

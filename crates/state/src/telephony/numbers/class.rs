@@ -111,8 +111,9 @@ impl fmt::Display for NumberClass {
 
 static LISTED: LazyLock<BTreeMap<&'static str, NumberClass>> = LazyLock::new(|| {
     let rows = |text: &'static str| text.lines().filter(|line| line.starts_with('+'));
-    let premium = rows(include_str!("../../data/premium.txt")).map(|prefix| (prefix, NumberClass::Premium));
-    let others = rows(include_str!("../../data/classes.txt")).filter_map(|row| {
+    let premium =
+        rows(include_str!("../../../data/premium.txt")).map(|prefix| (prefix, NumberClass::Premium));
+    let others = rows(include_str!("../../../data/classes.txt")).filter_map(|row| {
         let (prefix, class) = row.split_once(' ')?;
         Some((prefix, serde_json::from_value(class.into()).ok()?))
     });
@@ -125,7 +126,7 @@ fn listed(number: &str) -> Option<(&'static str, NumberClass)> {
 }
 
 static STRICT: LazyLock<BTreeSet<&'static str>> = LazyLock::new(|| {
-    include_str!("../../data/strict.txt").lines().filter(|line| line.starts_with('+')).collect()
+    include_str!("../../../data/strict.txt").lines().filter(|line| line.starts_with('+')).collect()
 });
 
 /// The class that `strict_classes` gives a number, and the length of the prefix that decides it. A tenant's own
@@ -175,7 +176,7 @@ mod tests {
 
     #[test]
     fn every_row_of_the_lists_is_read() {
-        let rows = [include_str!("../../data/premium.txt"), include_str!("../../data/classes.txt")];
+        let rows = [include_str!("../../../data/premium.txt"), include_str!("../../../data/classes.txt")];
         let written = rows.iter().flat_map(|text| text.lines()).filter(|line| line.starts_with('+')).count();
         assert_eq!(LISTED.len(), written);
         assert!(LISTED.keys().all(|prefix| prefix[1..].bytes().all(|b| b.is_ascii_digit())));

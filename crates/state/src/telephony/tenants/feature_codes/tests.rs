@@ -34,7 +34,7 @@ fn each_code_of_each_preset_dials_its_feature_and_nothing_collides() {
 
 #[test]
 fn the_manual_has_the_presets() {
-    let page = include_str!("../../../../../docs/reference/feature-codes.md");
+    let page = include_str!("../../../../../../docs/reference/feature-codes.md");
     for row in &ROWS {
         let line = page.lines().find(|line| line.starts_with(&format!("| `{}` |", row.name))).unwrap();
         let cells = line.split('|').skip(2).take(4).map(|cell| cell.split('`').nth(1).unwrap_or_default());

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use jiff::civil::Date;
 
-const TABLE: &str = include_str!("../../data/public_holidays.txt");
+const TABLE: &str = include_str!("../../../data/public_holidays.txt");
 /// The first and the last year of the table.
 pub const YEARS: (i16, i16) = (2026, 2035);
 /// Stands for a country without a region.
@@ -92,7 +92,7 @@ mod tests {
     #[test]
     fn the_table_the_code_and_the_manual_name_the_same_years() {
         assert!(TABLE.contains(&format!("\n# Years {} {}\n", YEARS.0, YEARS.1)));
-        let manual = include_str!("../../../../docs/guide/opening-hours.md");
+        let manual = include_str!("../../../../../docs/guide/opening-hours.md");
         assert!(manual.contains(&format!("until the end of {}", YEARS.1)));
     }
 

@@ -431,7 +431,7 @@ fn the_shares_agree_with_the_resource_types() {
 
 #[test]
 fn the_sizing_page_has_the_table_of_shares() {
-    let page = include_str!("../../../../docs/operations/sizing.md").replace(',', "");
+    let page = include_str!("../../../../../docs/operations/sizing.md").replace(',', "");
     let text = |rows: Option<u32>| rows.map(|rows| rows.to_string()).unwrap_or_default();
     for share in Share::ALL {
         let ShareTerms { name, standard, probation, cluster, reserve, is_capped, meaning } = share.terms();
