@@ -1,4 +1,4 @@
-//! Billing: rate decks, plans, accounts, reservations, the ledger, invoices, fraud detection and CDR feeds.
+//! Owns the money of calls and plans: rate decks, plans, accounts, reservations, the ledger, invoices, fraud detection and CDR feeds.
 
 pub(crate) mod account;
 pub(crate) mod address;
@@ -30,6 +30,7 @@ mod meter;
 pub mod money;
 pub(crate) mod month;
 mod node_allowance;
+mod opening;
 pub mod origin;
 mod parts;
 pub(crate) mod peppol;

@@ -1,4 +1,4 @@
-//! The provider's business with its tenants: the catalogue, orders, porting, payments, dunning and sign-up.
+//! Owns the provider's business with its tenants: the catalogue, orders, porting, payments, dunning and sign-up.
 //!
 //! Start reading at [`Action`]. Nothing here talks to another system: `apply` records an intent as [`Work`], a job on
 //! the leader carries it out, and a further command reports the result.

@@ -1,5 +1,5 @@
 //! Toll fraud detection: an extension whose outbound calls suggest stolen credentials raises a warning event, and is
-//! then blocked. Also opens the billing days and months.
+//! then blocked.
 //!
 //! A blocked extension can still call other extensions and emergency numbers. Calls that another party triggers, such
 //! as forwarded calls, count separately against the same thresholds: the excess is refused until the window ends, and
@@ -7,14 +7,9 @@
 
 use std::collections::BTreeSet;
 
-use tandem_callflow::reason;
-
 use super::reservation::exposure_change_by_payer;
 use crate::apply::{ApplyStep, Publication};
-use crate::billing::money::Money;
-use crate::billing::{
-    Billing, CallerCounters, Exposure, FraudBlock, FraudReason, Period, PeriodBounds, WHOLE_TENANT, legacy,
-};
+use crate::billing::{Billing, CallerCounters, Exposure, FraudBlock, FraudReason, WHOLE_TENANT};
 use crate::bounds::*;
 use crate::calls::{Attempt, Call, Calls, Cause, Initiator};
 use crate::config::{Common, Number, NumberTarget, Pbx};
@@ -22,11 +17,6 @@ use crate::event::EventKind;
 use crate::ids::*;
 use crate::numbers::class::{NumberClass, country};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
-
-/// Upper bounds for the length of a day and a month, with room for clock changes.
-const DAY_MS_MAX: u64 = 26 * 3_600_000;
-const MONTH_MS_MAX: u64 = 31 * 24 * 3_600_000 + 2 * 3_600_000;
 
 /// One fraud counter of a paying number: its value, what a change adds, and its threshold.
 #[derive(Clone, Copy)]
@@ -49,60 +39,6 @@ struct AddedUsage {
 impl FraudCounter {
     fn after(self) -> i64 {
         self.before.saturating_add(self.added)
-    }
-}
-
-impl State {
-    /// Opens the next day and month of each account. A period that has not ended stays as it is, because two nodes may
-    /// propose the same change.
-    pub(crate) fn open_periods(&mut self, step: &mut ApplyStep<'_>, periods: &[PeriodBounds]) -> Outcome {
-        // The end of a month leads to an invoice, so it goes by confirmed time.
-        let (now, confirmed) = (step.now, self.clock.confirmed(step.now));
-        let fits = |now: ClusterTime, ends: ClusterTime, max: u64| ends > now && ends <= now.plus_ms(max);
-        // The first month in another time zone can be longer.
-        let month_ms_max =
-            MONTH_MS_MAX + if legacy::ignores_zone_changes(self) { 0 } else { super::ZONE_SLACK_MS };
-        let is_current = |one: &PeriodBounds| {
-            let due = self.billing.accounts.get(&one.tenant).and_then(|own| own.month_to_open(confirmed));
-            fits(now, one.day_ends, DAY_MS_MAX)
-                && fits(due.unwrap_or(confirmed), one.month_ends, month_ms_max)
-        };
-        if !periods.iter().all(is_current) {
-            return Err(invalid("periods", reason!(OutOfRange, "end before now, or last too long")));
-        }
-        for bounds @ PeriodBounds { tenant, day_ends, month_ends, .. } in periods {
-            if self.is_moving(*tenant) {
-                continue;
-            }
-            crate::commerce::plan_change::start_if_due(self, step, *tenant, confirmed);
-            self.billing.start_books(&self.common, *tenant);
-            let Some(account) = self.billing.accounts.get_mut(tenant) else { continue };
-            if account.day.ends <= now && account.day.ends > ClusterTime(0) {
-                for callers in [&mut account.callers, &mut account.forwarded] {
-                    let kept = callers.iter().filter(|(_, one)| one.blocked.is_some() || one.hour.ends > now);
-                    let reset =
-                        |one: &CallerCounters| CallerCounters { spent: Money(0), countries: 0, ..*one };
-                    *callers = kept.map(|(number, one)| (number.clone(), reset(one))).collect();
-                }
-            }
-            account.day.roll_over(now, *day_ends);
-            account.days = bounds.days;
-            let (begun, ends) = (account.month_start, account.month.ends);
-            let is_due = account.month_to_open(confirmed).is_some();
-            if ends <= confirmed {
-                account.month_start = super::calendar::month_start(&self.common, bounds, ends);
-            }
-            account.month.roll_over(confirmed, *month_ends);
-            if ends <= confirmed && begun > ClusterTime(0) {
-                self.billing.close_month(&self.common, &self.commerce, *tenant, begun, ends);
-            }
-            if ends <= confirmed {
-                super::calendar::note_opened(self, bounds, ends);
-            } else if is_due {
-                super::calendar::move_back(self, bounds);
-            }
-        }
-        Ok(Reply::Done)
     }
 }
 
@@ -304,24 +240,17 @@ fn count(items: usize) -> u32 {
     u32::try_from(items).unwrap_or(u32::MAX)
 }
 
-impl Period {
-    /// Starts the next period if this one has ended. Spend from before the first period counts towards that period.
-    fn roll_over(&mut self, now: ClusterTime, ends: ClusterTime) {
-        if self.ends <= now {
-            let spent = if self.ends == ClusterTime(0) { self.spent } else { Money(0) };
-            *self = Period { ends, spent };
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::billing::PeriodBounds;
+    use crate::billing::money::Money;
     use crate::calls::AttemptEnd;
     use crate::calls::CallChange;
     use crate::calls::CallDirection;
     use crate::command::Command;
     use crate::fixture::*;
+    use crate::tables::State;
 
     const ACME: TenantId = TenantId(1);
 
