@@ -33,7 +33,7 @@ build: ## the release binary, with the console in it
 	@tests/tools/build.sh
 	@console/build.sh
 	TANDEM_COMMIT='$(TANDEM_COMMIT)' $(CARGO) build --release --bin tandem
-	@crates/fax/build.sh $(RELEASE)
+	@fax/build.sh $(RELEASE)
 	@crates/g729/build.sh $(RELEASE)/g729
 
 # Under sudo it installs what `make build` left, because root usually has no Rust toolchain.

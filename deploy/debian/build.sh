@@ -22,7 +22,7 @@ version=${version/-/\~}
 put() { install -D -m "$1" "$2" "$root/$3"; }
 put 755 "$program" usr/bin/tandem
 strip "$root/usr/bin/tandem"
-../../crates/fax/build.sh "$work/fax"
+../../fax/build.sh "$work/fax"
 put 755 "$work/fax/tandem-fax" usr/bin/tandem-fax
 strip "$root/usr/bin/tandem-fax"
 put 644 ../systemd/tandem.service usr/lib/systemd/system/tandem.service

@@ -271,7 +271,7 @@ fn a_g711_only_step_rejects_t38_and_keeps_the_call() {
     assert!(demo.items(1, "/v1/tenants/acme/messages").is_empty());
 }
 
-/// A `tandem-fax` process on a line that the test clocks. `crates/fax/terminal.c` describes its messages.
+/// A `tandem-fax` process on a line that the test clocks. `fax/terminal.c` describes its messages.
 struct Terminal {
     process: Child,
     received: u16,

@@ -1,4 +1,4 @@
-//! The messages between the node and `tandem-fax`; `crates/fax/terminal.c` describes them.
+//! The messages between the node and `tandem-fax`; `fax/terminal.c` describes them.
 
 use std::io;
 

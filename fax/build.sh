@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds tandem-fax beside the switch: crates/fax/build.sh FOLDER
+# Builds tandem-fax beside the switch: fax/build.sh FOLDER
 set -eu
 here=$(dirname "$0")
 [ -e "$1/tandem-fax" ] && [ -z "$(find "$here/" -type f -newer "$1/tandem-fax")" ] && exit 0
