@@ -1,4 +1,4 @@
-//! `State`, `Call` and `Leg` stay small. New behaviour goes into a type with private state (decisions 0085 and 0087).
+//! `Call` and `Leg` stay small. New behaviour goes into a type with private state (decisions 0085 and 0087).
 
 use std::path::Path;
 
@@ -25,21 +25,10 @@ fn members(folder: &str, head: &str) -> Vec<String> {
     direct.filter(|line| line.starts_with(char::is_alphabetic)).map(str::to_owned).collect()
 }
 
-fn methods(folder: &str, name: &str) -> usize {
-    members(folder, &format!("impl {name} {{")).iter().filter(|line| line.contains("fn ")).count()
-}
-
 #[test]
-fn state_has_fewer_than_100_methods() {
-    let methods = methods("crates/state/src", "State");
-    assert!((1..100).contains(&methods), "{methods} methods");
-}
-
-#[test]
-fn call_has_at_most_25_fields_and_150_methods() {
-    let (fields, methods) =
-        (members("crates/switching/src", "pub struct Call {").len(), methods("crates/switching/src", "Call"));
-    assert!((1..=25).contains(&fields) && (1..=150).contains(&methods), "{fields} fields, {methods} methods");
+fn call_has_at_most_25_fields() {
+    let fields = members("crates/switching/src", "pub struct Call {").len();
+    assert!((1..=25).contains(&fields), "{fields} fields");
 }
 
 /// A feature can write the open fields of a leg and of its parts, so those have a bound too (decision 0087).

@@ -4,6 +4,11 @@
 //! call is a program with the single step `dial`; a call that enters a call flow runs that flow. LIFECYCLE.md beside
 //! this file lists the states and timers.
 //!
+//! **The rule for `follow_up`.** A part of the call sees only `Legs`, so it asks for the rest with `Legs::request`: a
+//! new media plan, a checkpoint, the call's end. Nothing happens until `Call::follow_up`, which runs after each input.
+//! A method of `Call` that calls a part, and then reads the phase, the record or the media plan, or calls another part,
+//! must call `follow_up` between the two. Otherwise it acts on a call that is about to change or to end.
+//!
 //! This module must not depend on sockets, actors, Raft, or the transport that carries a message.
 
 mod attempts;
@@ -19,6 +24,7 @@ mod interface;
 mod leg;
 mod legs;
 mod media;
+mod phase;
 mod queries;
 mod release;
 mod setup;
@@ -58,7 +64,7 @@ pub use signalling::stir::SigningOrder;
 pub(crate) use signalling::stir::stir_reason;
 pub use tandem_media::plan::EndId;
 use tandem_media::srtp::Secret;
-use tandem_state::{CallEpoch, CallId, Cause, LegId, NodeEpoch, Party, Record as _, TenantId};
+use tandem_state::{CallEpoch, CallId, Cause, NodeEpoch, Party, Record as _, TenantId};
 pub(crate) use timeline::dialled_did;
 
 use self::attempts::Attempts;
@@ -75,6 +81,7 @@ use self::features::streams::Streams;
 use self::features::transfer::Transfers;
 use self::flow::FlowRunner;
 use self::legs::{Due, Legs};
+use self::phase::{Phase, Ringing};
 use self::signalling::dial::Dialling;
 use self::signalling::info::InfoRelay;
 use self::signalling::reinvite::OfferAnswer;
@@ -114,54 +121,6 @@ impl Default for Settings {
             codecs: Default::default(),
         }
     }
-}
-
-/// The state of a call, from its first INVITE to its last CDR.
-#[derive(Debug, Clone, PartialEq, Eq)]
-enum Phase {
-    /// The `dial` step is ringing its targets.
-    Dialling {
-        ringing: Ringing,
-        ring_until_ms: u64,
-    },
-    /// Tandem answers for a call flow. The caller's 200 waits for the answer's checkpoint, which may already be
-    /// proposed.
-    AnsweringLocally {
-        is_proposed: bool,
-    },
-    /// The caller is connected to Tandem itself, for example to an IVR or voicemail.
-    InFlow {
-        until_ms: u64,
-    },
-    /// A callee has answered. The caller's 200 waits for the answer's checkpoint.
-    Answering {
-        winner: LegId,
-    },
-    /// Two parties are bridged.
-    Bridged {
-        winner: LegId,
-        until_ms: u64,
-    },
-    /// The call has ended, and its CDR is not committed yet. `retry_ms` first limits the wait for media statistics, and
-    /// after that schedules the next proposal.
-    Ending {
-        has_stats: bool,
-        retry_ms: Option<u64>,
-    },
-    Over,
-}
-
-/// Whether a target is ringing, and whether that is replicated. Replication is delayed so that a phone that answers at
-/// once costs no extra Raft log entry.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Ringing {
-    No,
-    /// Ringing is proposed at this time, unless a target answers first.
-    Since {
-        propose_at_ms: u64,
-    },
-    /// Ringing has been proposed.
-    Proposed,
 }
 
 /// The outcome of the proposal that creates the call's record. Proposals that depend on the record wait while it is

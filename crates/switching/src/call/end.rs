@@ -168,7 +168,7 @@ impl Call {
             self.legs.release_leg(&mut self.attempts, now, id, cause);
         }
         let retry_ms = Some(now.steady_ms.saturating_add(STATS_TIMEOUT_MS));
-        self.legs.phase = Phase::Ending { has_stats: false, retry_ms };
+        self.legs.enter(Phase::Ending { has_stats: false, retry_ms });
         self.flow.interrupt_recording(&mut self.legs, now);
         self.recorder.finish_part(&mut self.legs);
         self.legs.emit(Effect::CloseMedia);
@@ -221,12 +221,12 @@ impl Call {
 
     /// Handles the timeout for media statistics, or the retry timer of the end proposal.
     pub(super) fn on_end_timer(&mut self) {
-        self.legs.phase = Phase::Ending { has_stats: true, retry_ms: None };
+        self.legs.enter(Phase::Ending { has_stats: true, retry_ms: None });
         self.propose_end_when_ready();
     }
 
     fn propose_end(&mut self) {
-        self.legs.phase = Phase::Ending { has_stats: true, retry_ms: None };
+        self.legs.enter(Phase::Ending { has_stats: true, retry_ms: None });
         if self.legs.is_end_committed {
             return self.legs.complete_if_done();
         }

@@ -228,7 +228,7 @@ impl Legs {
 
     pub(in crate::call) fn wait_for_targets(&mut self, now: Now, ring_ms: u64) {
         let ring_until_ms = now.steady_ms.saturating_add(ring_ms);
-        self.phase = Phase::Dialling { ringing: Ringing::No, ring_until_ms };
+        self.enter(Phase::Dialling { ringing: Ringing::No, ring_until_ms });
     }
 
     /// Lets the ring time expire at this moment.

@@ -161,7 +161,7 @@ impl Legs {
         for id in ids {
             self.emit(Effect::UnregisterLeg(id));
         }
-        self.phase = Phase::Over;
+        self.enter(Phase::Over);
     }
 
     fn all_legs_terminated(&self) -> bool {

@@ -239,7 +239,8 @@ impl Call {
             Dialling::new(70, None),
             flow.unwrap_or_default(),
         );
-        (call.legs.phase, call.legs.creation, call.monitoring) = (phase, Creation::Created, monitoring);
+        call.legs.enter(phase);
+        (call.legs.creation, call.monitoring) = (Creation::Created, monitoring);
         call.attempts.outage_ms = record.owner_lost_at.map_or(0, |lost| now.cluster.since_ms(lost));
         if let Some(queue) = recorded_queue {
             call.recorder.enable(queue, call.legs.info.interaction);

@@ -175,7 +175,7 @@ impl Call {
         });
         self.attempts.promote_winner(&mut self.legs, now, id, self.transfers.transferor());
         self.attempts.answer(now);
-        self.legs.phase = Phase::Answering { winner: id };
+        self.legs.enter(Phase::Answering { winner: id });
         self.transfers.release_callees(
             &mut self.legs,
             &mut self.attempts,
@@ -231,7 +231,7 @@ impl Call {
         if self.legs.find_leg(id).is_some_and(Leg::is_link) {
             self.legs.caller.control.on_peer_left();
         }
-        self.legs.phase = Phase::Answering { winner: id };
+        self.legs.enter(Phase::Answering { winner: id });
         self.legs.leg_mut(former).into_iter().for_each(|leg| leg.refresh.cancel());
         self.transfers.release_callees(
             &mut self.legs,

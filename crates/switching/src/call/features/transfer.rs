@@ -440,7 +440,8 @@ impl Call {
             Some(transfer) => position.paid_by(Some(transfer.payer())),
             None => position,
         };
-        self.legs.phase = Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
+        let next = Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
+        self.legs.enter(next);
         self.flow.start_with_media(position, caller_identity, domain);
         self.run_step(now, Event::Started);
     }
@@ -496,10 +497,11 @@ impl Call {
                     self.transfers.referrer = Some((winner, now.steady_ms.saturating_add(AUTOMATIC_BYE_MS)));
                 }
                 self.flow.stop();
-                self.legs.phase = Phase::Bridged {
+                let next = Phase::Bridged {
                     winner,
                     until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now),
                 };
+                self.legs.enter(next);
                 self.legs.update_hold();
                 // Tandem has answered both parties' offers itself meanwhile, so a hold may have ended unnoticed.
                 for (id, peer) in [(winner, self.legs.caller.id), (self.legs.caller.id, winner)] {

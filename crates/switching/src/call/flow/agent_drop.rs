@@ -78,7 +78,8 @@ impl Call {
         let LeftQueue { flow_state, queue, .. } = *left;
         self.offers.terminate_pending_requests(&mut self.legs, &mut self.info_relay);
         self.attempts.return_to_queue(&self.legs, now, queue);
-        self.legs.phase = Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
+        let next = Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
+        self.legs.enter(next);
         self.flow.running = Some(flow_state);
         self.run_step(now, Event::Unanswered("no_answer"));
         self.set_media();

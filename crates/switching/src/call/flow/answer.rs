@@ -137,7 +137,7 @@ impl Call {
         self.legs.caller.store_negotiated_codec();
         self.attempts.current.number = self.attempts.next_number();
         self.attempts.answer(now);
-        self.legs.phase = Phase::AnsweringLocally { is_proposed: false };
+        self.legs.enter(Phase::AnsweringLocally { is_proposed: false });
         if self.legs.creation == Creation::Created && self.checkpoint_state == CheckpointState::Idle {
             self.propose_answer();
         }

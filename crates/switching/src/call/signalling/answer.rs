@@ -216,7 +216,7 @@ impl Call {
         }
         self.legs.leg_mut(id).into_iter().for_each(Leg::take_answering_party);
         self.attempts.answer(now);
-        self.legs.phase = Phase::Answering { winner: id };
+        self.legs.enter(Phase::Answering { winner: id });
         self.transfers.release_callees(
             &mut self.legs,
             &mut self.attempts,
@@ -289,10 +289,11 @@ impl Call {
             return self.finish(now, Cause::Internal);
         };
         let until_ms = now.steady_ms + self.legs.settings.duration_max_ms;
-        self.legs.phase = match winner {
+        let next = match winner {
             Some(winner) => Phase::Bridged { winner, until_ms },
             None => Phase::InFlow { until_ms },
         };
+        self.legs.enter(next);
         if winner.is_some() {
             self.flow.stop();
         }

@@ -463,7 +463,7 @@ impl Call {
         self.legs.held_invites.note_proposed();
         self.legs.outputs.insert(output_count, propose.into());
         let ring_until_ms = now.steady_ms.saturating_add(self.legs.ring_ms());
-        self.legs.phase = Phase::Dialling { ringing: Ringing::No, ring_until_ms };
+        self.legs.enter(Phase::Dialling { ringing: Ringing::No, ring_until_ms });
         if !self.legs.callees.iter().any(Leg::is_open_attempt) {
             self.finish(now, self.dialling.best_cause());
         }

@@ -129,7 +129,8 @@ impl Call {
     /// Starts the current step of `position` for a caller who is in a call flow.
     pub(in crate::call) fn restart_flow_at(&mut self, now: Now, position: FlowPosition) {
         self.flow.restart_at(position);
-        self.legs.phase = Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
+        let next = Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
+        self.legs.enter(next);
         self.run_step(now, Event::Started);
         if self.legs.is_in_flow() {
             self.set_media();
