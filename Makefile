@@ -94,7 +94,7 @@ bench: build ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into doc
 
 docs: ## the manual as a searchable site, into target/docs
 	@tests/tools/docs.sh
-	@'$(CARGO_TARGET_DIR)/docs-python/bin/python' docs/site/build.py '$(CARGO_TARGET_DIR)/docs'
+	@'$(CARGO_TARGET_DIR)/docs-python/bin/python' -B docs/site/build.py '$(CARGO_TARGET_DIR)/docs'
 
 screenshots: demo-build ## regenerate the manual's pictures from a demo with sample data
 	@tests/tools/browser.sh

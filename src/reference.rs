@@ -1,10 +1,10 @@
 //! Generates the pages of docs/reference that follow from the code, and tests that the committed pages are current.
 //!
-//! After a change, run `TANDEM_REWRITE=1 tests/run unit` and review the diff.
+//! After a change, run `TANDEM_REWRITE=1 tests/run unit` and review the diff. The API's routes and types are
+//! not committed: docs/site/api_reference.py generates them from console/openapi.json.
 
 mod alerts;
 mod api;
-mod api_types;
 mod cdrs;
 mod cli;
 mod configuration;
@@ -83,7 +83,7 @@ fn code_list<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
 fn the_generated_reference_pages_are_current() {
     let pages = [
         ("alerts.md", alerts::page()),
-        ("api.md", api::operations()),
+        ("api.md", api::page()),
         ("apply-file.md", resources::apply_file()),
         ("call-flow-steps.md", resources::call_flow_steps()),
         ("cdrs.md", cdrs::page()),
@@ -93,7 +93,7 @@ fn the_generated_reference_pages_are_current() {
         ("metrics.md", metrics::page()),
     ];
     let mut stale = Vec::new();
-    for (name, Page(text)) in pages.into_iter().chain(api_types::pages()) {
+    for (name, Page(text)) in pages {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference").join(name);
         let text = format!("{}\n", text.trim_end());
         if std::env::var_os("TANDEM_REWRITE").is_some() {
@@ -106,7 +106,7 @@ fn the_generated_reference_pages_are_current() {
     assert!(stale.is_empty(), "{stale:?} in docs/reference are stale; run `TANDEM_REWRITE=1 tests/run unit`");
 }
 
-/// The console's API types are generated from this file, before the binary that embeds the console is built.
+/// The console's API types and the manual's API reference are generated from this file, without a Rust build.
 #[test]
 fn the_consoles_openapi_document_is_current() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("console/openapi.json");

@@ -1,7 +1,7 @@
 """Builds the manual's site. Usage: build.py OUTPUT, with the Python that tests/tools/docs.sh installs.
 
 The pages are written to be read in the repository. This script copies them, and everything that they link to, into one
-folder for Sphinx. It takes the navigation from docs/README.md.
+folder for Sphinx. It takes the navigation from docs/README.md, and adds the generated pages of the HTTP API.
 """
 
 import hashlib
@@ -13,11 +13,14 @@ import sys
 import tempfile
 from pathlib import Path
 
+from api_reference import Reference
+
 HERE = Path(__file__).resolve().parent
 DOCS = HERE.parent
 ROOT = DOCS.parent
 CONTENTS = DOCS / "README.md"
 DECISIONS = DOCS / "internals/decisions/README.md"
+OPENAPI = ROOT / "console/openapi.json"
 
 # An inline link or a link's definition. Code blocks and spans match too, so that their text is not taken for a link.
 LINK = re.compile(
@@ -85,7 +88,8 @@ class Sources:
     def __init__(self, folder: Path) -> None:
         self.errors: list[str] = []
         self._folder = folder
-        self._navigation = navigation()
+        self._api = Reference(OPENAPI, DOCS / "reference")
+        self._navigation = navigation() | {page: toctree(below) for page, below in self._api.subpages.items()}
         self._pending = [CONTENTS]
         self._seen = {CONTENTS}
 
@@ -99,8 +103,8 @@ class Sources:
         if copy.suffix != ".md":
             shutil.copyfile(path, copy)
             return
-        text = listing(path) if path.is_dir() else path.read_text()
-        text = LINK.sub(lambda link: self._follow(path, link), text)
+        text = self._api.pages.get(path) or (listing(path) if path.is_dir() else path.read_text())
+        text = LINK.sub(lambda link: self._follow(path, link), self._api.resolve_links(text))
         # Decision records and the pages outside docs/ are reached by links and by search, and not from the sidebar.
         is_orphan = path.parent == DECISIONS.parent or not path.is_relative_to(DOCS)
         copy.write_text(("---\norphan: true\n---\n" if is_orphan else "") + text + self._navigation.get(path, ""))
@@ -110,7 +114,7 @@ class Sources:
         if not link["path"]:
             return link[0]
         target = resolve(page if page.is_dir() else page.parent, link["path"])
-        if not target.exists() or not target.is_relative_to(ROOT):
+        if not (target.exists() or target in self._api.pages) or not target.is_relative_to(ROOT):
             self.errors.append(f"{page.relative_to(ROOT)} has a broken link: {link['path']}")
             return link[0]
         if (target / "README.md").exists():

@@ -1,15 +1,10 @@
-//! The reference of the HTTP API's operations.
-
-use std::collections::BTreeMap;
+//! The introduction to the HTTP API: its conventions, common parameters and error codes.
 
 use serde_json::Value;
 use tandem_api::{ErrorCode, ReasonCode};
 
 use super::Page;
-use super::api_types::in_api_types;
-use super::schema::{kind, list, text};
-
-pub(super) const ORIGIN: &str = "the OpenAPI document";
+use super::schema::{in_api_types, kind, list, text};
 
 const INTRODUCTION: &str = "\
 Every node serves the API on its `api.listen` address, and this reference as OpenAPI 3.1 at `/v1/openapi.json`. \
@@ -36,7 +31,7 @@ A page continues after the last row of the previous one, also with `sort`.
 Most reads accept `at_least` and `consistent`, the writes of single resources accept the two headers, and \
 lists accept the other parameters below:";
 
-/// The parameters that the page describes once.
+/// The parameters that the page describes once, and not with each route.
 const COMMON: [&str; 11] = [
     "at_least",
     "consistent",
@@ -51,50 +46,21 @@ const COMMON: [&str; 11] = [
     "columns",
 ];
 
-/// The headings of tags whose name is not the usual term.
-const HEADINGS: [(&str, &str); 11] = [
-    ("appointments", "Scheduled calls"),
-    ("cdr_feeds", "CDR feeds"),
-    ("cdrs", "CDRs"),
-    ("config", "Apply and export"),
-    ("flows", "Call flows (IVR)"),
-    ("messages", "Voicemail and received faxes"),
-    ("money", "Billing"),
-    ("numbers", "Numbers (DIDs)"),
-    ("objects", "Prompts and other objects"),
-    ("rooms", "Conferences"),
-    ("stir_shaken", "STIR/SHAKEN"),
-];
+/// docs/site/api_reference.py looks for the first line.
+const ROUTES: &str = "\
+<!-- `make docs` replaces the rest of this page. -->
 
-fn heading(tag: &str) -> String {
-    let (first, rest) = tag.split_at(1);
-    let known = HEADINGS.iter().find(|(known, _)| *known == tag);
-    known.map_or_else(|| first.to_uppercase() + &rest.replace('_', " "), |(_, heading)| (*heading).to_owned())
+The routes follow here in the manual's site, which `make docs` builds and every node serves at `/manual/`.";
+
+fn members(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_object().into_iter().flat_map(|object| object.values())
 }
 
-pub(super) fn entries<'a>(
-    value: &'a Value,
-    pointer: &str,
-) -> impl Iterator<Item = (&'a String, &'a Value)> + use<'a> {
-    value.pointer(pointer).and_then(Value::as_object).into_iter().flatten()
-}
-
-pub(super) fn operations() -> Page {
-    let mut by_heading: BTreeMap<String, Vec<(String, &Value)>> = BTreeMap::new();
-    for (path, item) in entries(tandem_api::published_openapi(), "/paths") {
-        for (verb, operation) in entries(item, "") {
-            let tag =
-                operation.pointer("/tags/0").and_then(Value::as_str).expect("every operation has a tag");
-            by_heading
-                .entry(heading(tag))
-                .or_default()
-                .push((format!("{} {path}", verb.to_uppercase()), operation));
-        }
-    }
-    let mut page = Page::new("HTTP API", ORIGIN);
+pub(super) fn page() -> Page {
+    let mut page = Page::new("HTTP API", "the OpenAPI document");
     page.text(INTRODUCTION);
-    let parameters =
-        || by_heading.values().flatten().flat_map(|(_, operation)| list(operation, "parameters"));
+    let paths = tandem_api::published_openapi().get("paths").expect("the document has paths");
+    let parameters = || members(paths).flat_map(members).flat_map(|operation| list(operation, "parameters"));
     let common =
         COMMON.map(|name| parameters().find(|parameter| text(parameter, "name") == name).expect(name));
     page.table(["Parameter", "Type", "Meaning"], common.map(parameter_row));
@@ -102,10 +68,7 @@ pub(super) fn operations() -> Page {
     page.table(["Code", "Status", "Meaning"], ErrorCode::ALL.iter().map(code_row));
     page.text("An `invalid_value`, a `conflict` or a `payment_required` can also have a `reason`:");
     page.table(["Reason", "Meaning"], ReasonCode::ALL.iter().map(reason_row));
-    for (heading, operations) in &by_heading {
-        page.heading(2, heading);
-        operations.iter().for_each(|(route, operation)| describe(&mut page, route, operation));
-    }
+    page.text(ROUTES);
     page
 }
 
@@ -117,39 +80,6 @@ fn reason_row((code, meaning): &(ReasonCode, &str)) -> [String; 2] {
 fn code_row((code, status, meaning): &(ErrorCode, u16, &str)) -> [String; 3] {
     let name = serde_json::to_value(code).expect("a string");
     [format!("`{}`", name.as_str().unwrap_or_default()), status.to_string(), (*meaning).to_owned()]
-}
-
-fn describe(page: &mut Page, route: &str, operation: &Value) {
-    page.heading(3, &format!("`{route}`"));
-    page.text(&format!("{}. {}", text(operation, "summary"), text(operation, "description")));
-    let mut facts = vec![match text(operation, "x-minimum-role") {
-        "" => "- Role: none; no token is needed".to_owned(),
-        role => format!("- Role: `{role}`"),
-    }];
-    facts.extend(bodies(operation, "/requestBody/content").map(|body| format!("- Request: {body}")));
-    for (status, response) in entries(operation, "/responses").filter(|(status, _)| *status != "default") {
-        let description = Some(text(response, "description").to_owned()).filter(|text| text != "Success");
-        let parts: Vec<String> = description.into_iter().chain(bodies(response, "/content")).collect();
-        facts.push(format!("- Response {status}: {}", parts.join("; ").replace('\n', " ")));
-    }
-    page.text(&facts.join("\n"));
-    let is_own =
-        |parameter: &&Value| text(parameter, "in") != "path" && !COMMON.contains(&text(parameter, "name"));
-    page.table(
-        ["Parameter", "Type", "Meaning"],
-        list(operation, "parameters").iter().filter(is_own).map(parameter_row),
-    );
-}
-
-/// Describes each media type of a request or response.
-fn bodies<'a>(owner: &'a Value, pointer: &str) -> impl Iterator<Item = String> + use<'a> {
-    entries(owner, pointer).map(|(media_type, content)| match content.get("schema") {
-        Some(schema) if media_type == "application/json" => kind(schema, &in_api_types),
-        Some(schema) if schema.get("$ref").is_some() => {
-            format!("`{media_type}` of {}", kind(schema, &in_api_types))
-        }
-        _ => format!("`{media_type}`"),
-    })
 }
 
 fn parameter_row(parameter: &Value) -> [String; 3] {

@@ -3,8 +3,7 @@
 use tandem_state::Cause;
 use tandem_switching::refusal::{q850, response_for};
 
-use super::api_types::in_api_types;
-use super::schema::Schemas;
+use super::schema::{Schemas, in_api_types};
 use super::{Page, source};
 
 const INTRODUCTION: &str = "\

@@ -2,8 +2,7 @@
 
 use tandem_api::views::event_catalogue::{Event, GROUPS, schema_name};
 
-use super::api_types::in_api_types;
-use super::schema::Schemas;
+use super::schema::{Schemas, in_api_types};
 use super::{Page, code_list};
 
 const INTRODUCTION: &str = "\

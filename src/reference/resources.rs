@@ -73,15 +73,3 @@ pub(super) fn call_flow_steps() -> Page {
     }
     page
 }
-
-/// A Markdown link to the description of a configuration type.
-pub(super) fn link_to(schemas: &Schemas, name: &str) -> String {
-    match step_kinds(schemas).into_iter().find(|(_, kind)| *kind == name) {
-        Some((key, _)) => format!("the [`{key}` step](call-flow-steps.md#{key})"),
-        None if used_by(schemas, "Step").contains(&name) => {
-            "[call flow steps](call-flow-steps.md)".to_owned()
-        }
-        None if name == "Tenant" => "the [apply file](apply-file.md#tenantfile)".to_owned(),
-        None => format!("the [apply file](apply-file.md{})", on_this_page(name)),
-    }
-}

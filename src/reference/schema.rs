@@ -1,4 +1,6 @@
 //! Renders the schemas of the OpenAPI document as Markdown.
+//!
+//! docs/site/api_reference.py renders the API's types in the same layout.
 
 use serde_json::{Map, Value};
 
@@ -37,10 +39,6 @@ impl Schemas {
     pub(super) fn of_api() -> Schemas {
         let schemas = tandem_api::published_openapi().pointer("/components/schemas");
         Schemas(schemas.and_then(Value::as_object).expect("the document has schemas"))
-    }
-
-    pub(super) fn names(&self) -> impl Iterator<Item = &'static str> {
-        self.0.keys().map(String::as_str)
     }
 
     pub(super) fn get(&self, name: &str) -> &'static Value {
@@ -168,4 +166,9 @@ pub(super) fn kind(schema: &Value, link: &dyn Fn(&str) -> String) -> String {
 /// The address of a schema on the page that is being written.
 pub(super) fn on_this_page(name: &str) -> String {
     format!("#{}", name.to_lowercase())
+}
+
+/// The address of a schema among the API types. `make docs` points it at the page of the type's subject.
+pub(super) fn in_api_types(name: &str) -> String {
+    format!("api-types.md{}", on_this_page(name))
 }

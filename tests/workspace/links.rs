@@ -5,9 +5,21 @@
 mod markdown;
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use markdown::Page;
+
+/// `make docs` gives the page of API types an anchor for each schema of the OpenAPI document.
+fn anchors_of(page: &Path) -> Vec<String> {
+    if !page.ends_with("docs/reference/api-types.md") {
+        return Page::read(page).anchors;
+    }
+    let document =
+        std::fs::read(Path::new(markdown::ROOT).join("console/openapi.json")).expect("the document");
+    let document: serde_json::Value = serde_json::from_slice(&document).expect("JSON");
+    let schemas = document.pointer("/components/schemas").and_then(serde_json::Value::as_object);
+    schemas.expect("the document has schemas").keys().map(|name| name.to_lowercase()).collect()
+}
 
 /// `anchors` keeps those of each page that was read: the reference has many links to one long page.
 fn resolves(page: &Page, link: &str, anchors: &mut BTreeMap<PathBuf, Vec<String>>) -> bool {
@@ -17,11 +29,7 @@ fn resolves(page: &Page, link: &str, anchors: &mut BTreeMap<PathBuf, Vec<String>
     if anchor.is_empty() {
         return true;
     }
-    anchors
-        .entry(target)
-        .or_insert_with_key(|path| Page::read(path).anchors)
-        .iter()
-        .any(|known| known == anchor)
+    anchors.entry(target).or_insert_with_key(|path| anchors_of(path)).iter().any(|known| known == anchor)
 }
 
 #[test]
@@ -41,7 +49,7 @@ fn every_relative_link_has_a_target() {
 
 #[test]
 fn the_contents_list_every_page_of_the_manual() {
-    let docs = std::path::Path::new(markdown::ROOT).join("docs");
+    let docs = Path::new(markdown::ROOT).join("docs");
     let contents = Page::read(&docs.join("README.md"));
     for page in markdown::pages() {
         let Ok(path) = page.path.strip_prefix(&docs) else { continue };
