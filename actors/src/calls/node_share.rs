@@ -1,4 +1,4 @@
-//! Keeps one tenant from taking all of a node's calls or RTP ports (decision 0096).
+//! Keeps one tenant from taking all of a node's calls or RTP ports (decision 0082).
 //!
 //! The last part of each pool is a reserve. There, a tenant gets more only while it holds no more than stays free.
 //! Emergency calls, their callbacks and takeovers are exempt, and so is a cluster with one tenant.

@@ -1,4 +1,4 @@
-//! A restored cluster and its original (decision 0188).
+//! A restored cluster and its original (decision 0186).
 //!
 //! A copy has the original's trunks, gateways and feeds. It uses them only once it has not found the original,
 //! or once an operator has said that it takes the original's place.

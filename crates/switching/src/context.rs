@@ -119,7 +119,7 @@ impl NodeContext<'_> {
         self.lease.epoch.or_else(recorded).unwrap_or_default()
     }
 
-    /// An ID has the node ID in its upper half and random bits in its lower half (decision 0002).
+    /// An ID has the node ID in its upper half and random bits in its lower half (decision 0021).
     fn generate_id(&self) -> u128 {
         (u128::from(self.here.node.0) << 64) | u128::from(self.local.random())
     }

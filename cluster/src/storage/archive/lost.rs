@@ -1,4 +1,4 @@
-//! The records that a recovery has given up (decision 0187).
+//! The records that a recovery has given up (decision 0186).
 //!
 //! Each has a placeholder on the disk, so a stream keeps its numbers and its head. Replication, backups, retention and
 //! erasure treat a placeholder like any record. It has no row in the index, so no query finds it.

@@ -1,4 +1,4 @@
-//! Moves the segments of closed periods to an object store, and back (decision 0166). The index stays on the node.
+//! Moves the segments of closed periods to an object store, and back (decision 0160). The index stays on the node.
 //!
 //! Each node has a folder of its own there, because segments begin at other records on each node. The stubs on the disk
 //! are the only list of its objects, so any other object in that folder is a leftover.

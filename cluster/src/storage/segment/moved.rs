@@ -1,4 +1,4 @@
-//! Closed files that have moved to an object store (decision 0166). A *stub* takes the place of such a file, and names
+//! Closed files that have moved to an object store (decision 0160). A *stub* takes the place of such a file, and names
 //! its object. The object has the file's bytes, so every location stays valid.
 
 use std::fmt;

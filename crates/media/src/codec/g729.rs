@@ -1,4 +1,4 @@
-//! Decodes G.729. Its encoder is a program of its own (decision 0193).
+//! Decodes G.729. Its encoder is a program of its own (decision 0053).
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

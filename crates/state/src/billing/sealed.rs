@@ -1,4 +1,4 @@
-//! Sealed invoices: old, paid ones whose rows are in a bundle (decision 0168). The state keeps only what `apply` and
+//! Sealed invoices: old, paid ones whose rows are in a bundle (decision 0164). The state keeps only what `apply` and
 //! the audit need of them, in about 20 bytes each.
 
 use std::ops::{Bound, Range};

@@ -1,5 +1,5 @@
 //! The cut-over of a tenant from another system: activation, rollback, and what an import brings besides the
-//! configuration (decision 0117).
+//! configuration (decision 0118).
 
 use tandem_callflow::reason;
 use tandem_encoding::Record;

@@ -1,5 +1,5 @@
 //! Bundles: the rows of older recordings, voicemail, faxes, invoices and payments, in files instead of the state
-//! (decisions 0164 and 0168).
+//! (decision 0164).
 //!
 //! A bundle has up to [`BUNDLE_MAX`] rows of one tenant. Its *index* is a file with those rows, and their audio is in a
 //! folder of the bundle, on each full node or in an object store. The state has only the index's hash and its sums. A

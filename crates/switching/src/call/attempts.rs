@@ -19,7 +19,7 @@ pub(super) struct Attempts {
     pub(super) current: CopyOnWrite<Attempt>,
     /// The other attempts, made by a call flow.
     pub(super) others: Vec<Attempt>,
-    /// The attempt that bills the whole inbound call, if the called DID pays for it (decision 0046).
+    /// The attempt that bills the whole inbound call, if the called DID pays for it (decision 0044).
     pub(super) inbound: Option<Box<Attempt>>,
     /// How long the call had no owner. If it ends before all phones have confirmed that it is still up, this time is
     /// not billed.

@@ -3,7 +3,7 @@
 //! Neither is replicated, which would take a Raft log entry for each NOTIFY. A phone discards a document whose version
 //! is not higher than the last one, but accepts a gap, because each document has the full state. So a node counts by
 //! one only while no other node can have notified the phone. Otherwise it continues with a number from the
-//! subscription's age, which no node has exceeded (decision 0132).
+//! subscription's age, which no node has exceeded (decision 0159).
 
 use tandem_state::config::Subscription;
 use tandem_state::{ClusterTime, NodeEpoch};

@@ -1,4 +1,4 @@
-//! Sealed payments: old ones whose rows are in their tenant's bundle of invoices (decision 0168). The state keeps only
+//! Sealed payments: old ones whose rows are in their tenant's bundle of invoices (decision 0164). The state keeps only
 //! the gateway's ID of a card payment, so that a late event finds it.
 
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The history of the operators' alerts, with their acknowledgements, silences and thresholds (decision 0157).
+//! The history of the operators' alerts, with their acknowledgements, silences and thresholds (decision 0077).
 //!
 //! Kinds are stored by name, so that a release can read those that a later one has added.
 

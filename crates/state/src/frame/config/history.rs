@@ -1,4 +1,4 @@
-//! The change history: the audit record of a change keeps the resource before and after it (decision 0179).
+//! The change history: the audit record of a change keeps the resource before and after it (decision 0083).
 
 use serde_json::{Map, Value};
 use tandem_encoding::{Record, encode};

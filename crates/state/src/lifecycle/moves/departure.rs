@@ -229,7 +229,7 @@ fn check_no_port(state: &State, name: &str) -> Result<(), Refusal> {
 }
 
 /// A login that is added after a move shows only its shared host, so all tenants that leave a host must go to one
-/// cluster (decision 0130).
+/// cluster (decision 0120).
 fn check_shared_hosts(state: &State, name: &str, to: &Destination) -> Result<(), Refusal> {
     let hosts_of = |root: &str| -> Vec<String> {
         let members = family(state, root).into_iter().filter_map(|id| state.tenant(id));

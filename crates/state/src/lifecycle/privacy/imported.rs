@@ -1,4 +1,4 @@
-//! Retention of imported records (decision 0190).
+//! Retention of imported records (decision 0068).
 //!
 //! A stream expires in the order in which it was written, so an imported record waits behind younger ones. Until the
 //! floor reaches it, an erasure that names nobody blanks all parties in it.

@@ -1,4 +1,4 @@
-//! Since when the calls of a number are those of its present extension (decision 0184).
+//! Since when the calls of a number are those of its present extension (decision 0180).
 
 use super::{Calls, legacy};
 use crate::config::Common;

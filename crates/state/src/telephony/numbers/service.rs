@@ -1,4 +1,4 @@
-//! Public service numbers: short numbers such as 988 or 116123, which reach the carrier as they are (decision 0156).
+//! Public service numbers: short numbers such as 988 or 116123, which reach the carrier as they are (decision 0116).
 
 use super::dial_plan::{self, ExternalNumber};
 use super::region::Region;

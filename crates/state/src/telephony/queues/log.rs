@@ -1,5 +1,5 @@
 //! The queue log, from which the call centre's reports come: finished queue calls, missed offers and agents' time
-//! (decision 0182).
+//! (decision 0040).
 //!
 //! A record waits in the state until nothing can change it any more. A tick then moves it to the archive.
 

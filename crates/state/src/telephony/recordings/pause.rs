@@ -1,4 +1,4 @@
-//! A pause covers an extension's other calls, such as a consultation in which it repeats a card number (decision 0097).
+//! A pause covers an extension's other calls, such as a consultation in which it repeats a card number (decision 0088).
 
 use std::collections::BTreeSet;
 

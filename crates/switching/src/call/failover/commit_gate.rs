@@ -1,4 +1,4 @@
-//! Holds a call's SIP messages until its record is committed (decision 0181).
+//! Holds a call's SIP messages until its record is committed (decision 0021).
 //!
 //! A proposal can die with its node. A successor can repeat most steps, but it cannot bring back a party that a
 //! transfer has released or replaced. So nobody hears of a transfer before every successor would know of it.

@@ -1,4 +1,4 @@
-//! Reads payments wherever they are, and returns a sealed one to the state before a change (decision 0168).
+//! Reads payments wherever they are, and returns a sealed one to the state before a change (decision 0164).
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! A node in survival mode leaves a carrier's registration to a side that has a quorum (decision 0189).
+//! A node in survival mode leaves a carrier's registration to a side that has a quorum (decision 0170).
 //!
 //! The two sides cannot talk, but both reach the carrier. While a node may be alone, the leader refreshes often. The
 //! lone node asks the carrier for its bindings before each refresh, and waits while another one is that fresh.
