@@ -40,7 +40,8 @@ fn check_webhook_names() {
 pub(super) fn page() -> Page {
     check_webhook_names();
     let schemas = Schemas::of_api();
-    let mut page = Page::new("Events", "crates/api/src/views/event/catalogue.rs and the OpenAPI document");
+    let mut page =
+        Page::new("Events", "crates/api/core/src/views/event/catalogue.rs and the OpenAPI document");
     page.text(INTRODUCTION);
     let row = |(name, meaning, fields): &Event| {
         [format!("`{name}`"), (*meaning).to_owned(), code_list(*fields), code_list(schema_name(name))]

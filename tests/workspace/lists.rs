@@ -116,7 +116,7 @@ fn schema_names(sources: &str) -> Vec<&str> {
 /// The OpenAPI document has one table of schemas, in which a type silently replaces another of its name.
 #[test]
 fn no_two_schemas_have_one_name() {
-    let sources = ["crates/api/src", "crates/billing/src", "crates/callflow/src", "crates/state/src"]
+    let sources = ["crates/api", "crates/billing/src", "crates/callflow/src", "crates/state/src"]
         .map(|folder| text_of(&root().join(folder)));
     let mut names: Vec<&str> = sources.iter().flat_map(|text| schema_names(text)).collect();
     names.sort_unstable();

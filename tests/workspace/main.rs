@@ -16,8 +16,22 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::process::Command;
 
+/// The workspace crates that the API's core and its crates of routes may depend on.
+const API: &[&str] = &[
+    "tandem-api-core",
+    "tandem-fair-slots",
+    "tandem-encoding",
+    "tandem-media",
+    "tandem-state",
+    "tandem-billing",
+    "tandem-sheets",
+    "tandem-cluster",
+    "tandem-callflow",
+    "tandem-integrations",
+];
+
 /// The workspace crates that each crate may depend on.
-const EDGES: [(&str, &[&str]); 23] = [
+const EDGES: [(&str, &[&str]); 28] = [
     ("tandem-sandbox", &[]),
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),
@@ -62,18 +76,21 @@ const EDGES: [(&str, &[&str]); 23] = [
             "tandem-cluster",
         ],
     ),
+    ("tandem-api-core", API),
+    // No crate of routes uses another.
+    ("tandem-api-admin", API),
+    ("tandem-api-calls", API),
+    ("tandem-api-money", API),
+    ("tandem-api-tenants", API),
     (
         "tandem-api",
         &[
-            "tandem-fair-slots",
-            "tandem-encoding",
-            "tandem-media",
-            "tandem-state",
-            "tandem-billing",
-            "tandem-sheets",
-            "tandem-cluster",
+            "tandem-api-admin",
+            "tandem-api-calls",
+            "tandem-api-core",
+            "tandem-api-money",
+            "tandem-api-tenants",
             "tandem-callflow",
-            "tandem-integrations",
         ],
     ),
     // Background jobs do not depend on SIP.

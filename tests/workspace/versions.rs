@@ -9,7 +9,7 @@ const MECHANISM: [&str; 11] = [
     "cluster/src/proposals/propose.rs",
     "cluster/src/recovery/offline.rs",
     "cluster/src/rpc/service.rs",
-    "crates/api/src/routes/nodes/cluster_version.rs",
+    "crates/api/admin/src/nodes/cluster_version.rs",
     "crates/state/src/frame/nodes/lifecycle.rs",
     "crates/state/src/frame/nodes/time.rs",
     "crates/state/src/frame/snapshot.rs",

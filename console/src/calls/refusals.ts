@@ -1,4 +1,4 @@
-// Why a phone's registration was refused, and the remedy. They follow `advice` in crates/api/src/views/phones/ban.rs.
+// Why a phone's registration was refused, and the remedy. They follow `advice` in crates/api/core/src/views/phones/ban.rs.
 
 import { type Schemas, errorText } from "../api";
 import { t } from "../i18n";

@@ -61,6 +61,6 @@ fn assert_documented(current: &str) {
     let missing: Vec<&str> = current.lines().filter(|entry| !is_documented(entry)).collect();
     assert!(
         missing.is_empty(),
-        "add these to src/metric_catalogue.rs or crates/api/src/views/event/catalogue.rs: {missing:#?}"
+        "add these to src/metric_catalogue.rs or crates/api/core/src/views/event/catalogue.rs: {missing:#?}"
     );
 }

@@ -17,7 +17,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long to retry a write. After that, its outcome is unknown.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(50);
-/// The start of the API's error detail for a replay (`crates/api/src/routes/tenants/tokens.rs`).
+/// The start of the API's error detail for a replay (`crates/api/tenants/src/tenants/tokens.rs`).
 const REPLAYED: &str = "an earlier request with this Idempotency-Key made the token";
 
 /// Writes at this rate until stopped.

@@ -38,7 +38,15 @@ fn placeholders(text: &str) -> BTreeSet<&str> {
 #[test]
 fn each_catalogue_has_exactly_the_texts_of_the_code_and_their_placeholders() {
     let mut used = BTreeSet::new();
-    for folder in ["src", "../jobs/src", "../api/src"] {
+    for folder in [
+        "src",
+        "../jobs/src",
+        "../api/core/src",
+        "../api/admin/src",
+        "../api/calls/src",
+        "../api/money/src",
+        "../api/tenants/src",
+    ] {
         collect_texts(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder), &mut used);
     }
     assert_eq!(CATALOGUES.len() + 1, Language::BUILT_IN.len());

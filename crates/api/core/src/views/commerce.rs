@@ -1,0 +1,8 @@
+//! Sign-up, orders, payments and a customer's standing.
+
+pub mod bank;
+pub mod catalog;
+pub mod order;
+pub mod payment;
+pub mod signup;
+pub mod standing;

@@ -1,0 +1,223 @@
+//! Credit notes, which correct issued invoices.
+
+use std::sync::Arc;
+
+use tandem_api_core::api::{Api, Shared};
+use tandem_api_core::change::{JsonRequest, is_repeated};
+use tandem_api_core::problem::Problem;
+use tandem_api_core::query::Path;
+use tandem_api_core::response::JsonResponse;
+use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use tandem_api_core::session::Session;
+use tandem_api_core::views::{CreditNoteBody, CreditNotePreviewView, CreditedLineBody, InvoiceView};
+use tandem_api_core::workers::blocking;
+use tandem_billing::invoice::{CreditNote, NamedLine, StoredDocument, check_printable};
+use tandem_cluster::FoundInvoice;
+use tandem_state::billing::money::Money;
+use tandem_state::billing::{InvoiceFiles, legacy};
+use tandem_state::bounds::ACTION_MAX;
+use tandem_state::command::IdempotencyKey;
+use tandem_state::commerce::{Action, TenantAction};
+use tandem_state::config::Invoice;
+use tandem_state::{Command, Refusal, Reply, State};
+
+use super::{find, find_summary, print};
+use crate::billing::rerate::await_ledger;
+
+/// The number is printed before it is committed, so another document can take it first.
+const ATTEMPTS: u32 = 5;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(issue_credit_note), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(preview_credit_note), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+}
+
+/// Issue a credit note
+///
+/// Credits some lines, an amount or all of an invoice to the tenant's account, and mails the credit note. Only
+/// operators and the tenant's reseller may do this. Send an `Idempotency-Key` header, so that a repeated request is
+/// credited only once.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/invoices/{number}/credit-notes", tag = "money",
+    params(("tenant" = String, Path), ("number" = String, Path)), request_body = CreditNoteBody,
+    responses((status = 201, body = InvoiceView)))]
+pub(crate) async fn issue_credit_note(
+    api: Shared,
+    Path((tenant, number)): Path<(String, String)>,
+    JsonRequest { mut session, key, body }: JsonRequest<CreditNoteBody>,
+) -> Result<JsonResponse<InvoiceView>, Problem> {
+    session.view = api.consistent_view().await?;
+    let (id, config) = session.tenant(&tenant)?;
+    session.require_reseller(id)?;
+    let (FoundInvoice { invoice, .. }, document) = find(&api, &session, &tenant, &number).await?;
+    check(&session.view, &invoice, &config.currency, &body)?;
+    if body.reason.trim().is_empty() || body.reason.len() > ACTION_MAX {
+        return Err(Problem::invalid("reason", format!("the reason must have 1 to {ACTION_MAX} bytes")));
+    }
+    check_printable("reason", &body.reason)?;
+    // A repeated request gets its first outcome, although its lines are credited by now.
+    let body =
+        if is_repeated(&session, key.as_ref()) { CreditNoteBody { lines: Vec::new(), ..body } } else { body };
+    for attempt in 0..ATTEMPTS {
+        unseal(&api, &mut session, &tenant, &number).await?;
+        let command = prepare(&api, &session, (&invoice, &document), &body).await?;
+        let committed =
+            api.cluster.propose(session.principal(), key_of(key.as_ref(), attempt), command).await?;
+        session.view = api.consistent_view().await?;
+        let is_sealed = session.view.billing.owner_of_sealed(&invoice.number).is_some();
+        let is_overtaken =
+            committed.outcome.as_ref().is_err_and(|why| is_sealed || matches!(why, Refusal::Conflict(_)));
+        if !is_overtaken {
+            let view = issued(&session.view, &invoice, &committed.outcome?).ok_or_else(Problem::internal)?;
+            return Ok(JsonResponse::created(committed.position, view));
+        }
+    }
+    Err(Problem::conflict(
+        "other invoices are being issued; try again in a minute, with a new Idempotency-Key",
+    ))
+}
+
+/// Preview a credit note
+///
+/// Returns what a credit note with this request would credit, and what is left of each line. It issues nothing, and
+/// the reason can be empty.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/invoices/{number}/credit-note-preview", tag = "money",
+    params(("tenant" = String, Path), ("number" = String, Path)), request_body = CreditNoteBody,
+    responses((status = 200, body = CreditNotePreviewView)))]
+pub(crate) async fn preview_credit_note(
+    api: Shared,
+    Path((tenant, number)): Path<(String, String)>,
+    JsonRequest { mut session, body, .. }: JsonRequest<CreditNoteBody>,
+) -> Result<JsonResponse<CreditNotePreviewView>, Problem> {
+    session.view = api.consistent_view().await?;
+    let (id, config) = session.tenant(&tenant)?;
+    session.require_reseller(id)?;
+    let (FoundInvoice { invoice, .. }, document) = find(&api, &session, &tenant, &number).await?;
+    check(&session.view, &invoice, &config.currency, &body)?;
+    let (CreditNote { statement, .. }, left) = draft(&api, &session, (&invoice, &document), &body).await?;
+    let in_currency = |amount: Money| amount.in_currency(&invoice.currency);
+    let creditable = session.view.billing.creditable(&session.view, &invoice);
+    if body.amount.is_some_and(|amount| amount > creditable) {
+        return Err(Problem::invalid("amount", format!("only {creditable} is left of the invoice")));
+    }
+    Ok(session.respond(CreditNotePreviewView {
+        total: in_currency(statement.total.value().negated()),
+        creditable: in_currency(creditable),
+        taxes: statement.taxes,
+        currency: statement.currency,
+        left,
+    }))
+}
+
+/// Returns a sealed invoice to the state. If another change overtakes that, the next attempt repeats it.
+async fn unseal(api: &Api, session: &mut Session, tenant: &str, number: &str) -> Result<(), Problem> {
+    let FoundInvoice { invoice, bundle } = find_summary(api, session, tenant, number).await?;
+    if let Some(bundle) = bundle {
+        let command = api.cluster.unsealing(&session.view, bundle, &invoice.number).await?;
+        api.cluster.propose(session.principal(), None, command).await?;
+        session.view = api.consistent_view().await?;
+    }
+    Ok(())
+}
+
+/// The state machine checks the amount, because the answer depends on earlier credit notes.
+fn check(view: &State, invoice: &Invoice, currency: &str, body: &CreditNoteBody) -> Result<(), Problem> {
+    if !invoice.corrects.is_empty() {
+        return Err(Problem::conflict(format!(
+            "{} is a credit note, which cannot be credited",
+            invoice.number
+        )));
+    }
+    if invoice.currency != currency {
+        let detail = format!("the invoice is in {}, but the account is now in {currency}", invoice.currency);
+        return Err(Problem::conflict(detail));
+    }
+    match (body.lines.is_empty(), body.amount) {
+        (false, Some(_)) => Err(Problem::invalid("amount", "give either amount or lines")),
+        (false, None) if legacy::predates_dates(view) => {
+            Err(Problem::conflict("a credit note can name lines once all nodes are upgraded"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// A key stores a refusal too, so each attempt needs its own. No client can send a key with this first character.
+fn key_of(key: Option<&IdempotencyKey>, attempt: u32) -> Option<IdempotencyKey> {
+    let key = key?.clone();
+    if attempt == 0 {
+        return Some(key);
+    }
+    let shortened: String = key.key.chars().take(250).collect();
+    Some(IdempotencyKey { key: format!("\u{1}{attempt} {shortened}"), ..key })
+}
+
+/// The credit note, and what is left of each line before it.
+async fn draft(
+    api: &Api,
+    session: &Session,
+    (invoice, document): (&Invoice, &StoredDocument),
+    body: &CreditNoteBody,
+) -> Result<(CreditNote, Vec<String>), Problem> {
+    if session.view.billing.refunded(invoice) > Money(0) {
+        await_ledger(api, &session.view, invoice.tenant).await?;
+    }
+    let (view, archive) = (Arc::clone(&session.view), api.cluster.archive());
+    let (invoice, document, body) = (invoice.clone(), document.clone(), body.clone());
+    let work = move || {
+        let rest = document.remainder(&view, &archive, &invoice).map_err(Problem::unavailable)?;
+        let (most, left) =
+            (view.billing.creditable(&view, &invoice), rest.lines().map(|one| one.to_string()).collect());
+        if body.lines.is_empty() {
+            return Ok((
+                rest.credit(body.amount.unwrap_or(most).min(most).max(Money(0)), &body.reason),
+                left,
+            ));
+        }
+        let named = Vec::from_iter(
+            body.lines.iter().map(|&CreditedLineBody { line, amount }| NamedLine { line, amount }),
+        );
+        let note = rest.credit_lines(&named, &body.reason).map_err(|why| Problem::invalid("lines", why))?;
+        let total = note.statement.total.value().negated();
+        if total > most {
+            let why = format!("the lines come to {total} with tax, but only {most} is left of the invoice");
+            return Err(Problem::invalid("lines", why));
+        }
+        Ok((note, left))
+    };
+    blocking(work).await?
+}
+
+/// Renders and stores the credit note under the next number.
+async fn prepare(
+    api: &Api,
+    session: &Session,
+    (invoice, document): (&Invoice, &StoredDocument),
+    body: &CreditNoteBody,
+) -> Result<Command, Problem> {
+    let (view, (CreditNote { statement, facts }, _)) =
+        (&session.view, draft(api, session, (invoice, document), body).await?);
+    let amount = body.amount.unwrap_or(statement.total.value().negated());
+    let (number, json) = (view.next_number_of(&invoice.issuer, 0), statement.to_bytes());
+    let mut ubl = None;
+    if let Some(xml) = statement.ubl(&number).ok().filter(|_| !legacy::predates_books(view)) {
+        ubl = Some(api.cluster.store_file(xml.into_bytes()).await?);
+    }
+    let pdf = print(Arc::clone(view), invoice.tenant, statement, Some(number.clone())).await?;
+    let (document, pdf) = (api.cluster.store_file(json).await?, api.cluster.store_file(pdf).await?);
+    let (files, reason) =
+        (InvoiceFiles { number, document, pdf, due: view.time, ubl, ..facts }, body.reason.clone());
+    let action = TenantAction::IssueCreditNote {
+        invoice: invoice.number.clone(),
+        amount,
+        reason,
+        files: Box::new(files),
+    };
+    Ok(Command::from(Action::Tenant(invoice.tenant, action)))
+}
+
+/// The reply has the digits of the note's number.
+fn issued(view: &State, invoice: &Invoice, reply: &Reply) -> Option<InvoiceView> {
+    let Reply::Placed(nth) = reply else { return None };
+    let digits = format!("{nth:08}");
+    let mut notes = view.invoices_of(invoice.tenant).rev().filter(|one| one.corrects == invoice.number);
+    Some(InvoiceView::of(view, notes.find(|one| one.number.ends_with(&digits))?))
+}

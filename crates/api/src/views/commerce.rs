@@ -1,8 +1,0 @@
-//! Sign-up, orders, payments and a customer's standing.
-
-pub(crate) mod bank;
-pub mod catalog;
-pub mod order;
-pub mod payment;
-pub mod signup;
-pub mod standing;

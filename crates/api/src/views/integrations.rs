@@ -1,5 +1,0 @@
-//! Other systems: webhooks, CRMs, object stores and STIR/SHAKEN.
-
-pub(crate) mod crm;
-pub mod skipped;
-pub mod webhook;
