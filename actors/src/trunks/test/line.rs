@@ -181,6 +181,10 @@ impl Line {
         let deadline = Instant::now() + most;
         loop {
             self.observe().await;
+            let view = self.calls.node.cluster.view();
+            self.is_dropped |=
+                view.find::<Trunk>(tandem_state::TenantId::PROVIDER, &self.trunk.name).is_none();
+            drop(view);
             match find(self) {
                 None if Instant::now() < deadline && !self.is_dropped => {
                     tokio::time::sleep(POLL_INTERVAL).await
