@@ -124,9 +124,24 @@ fn describe(text: &str, error: &serde_saphyr::Error) -> (u64, String) {
             let lines = earlier.map(|first| format!(", in lines {first} and {line}")).unwrap_or_default();
             format!("`{key}` is given twice{lines}; merge the two")
         }
+        other @ serde_saphyr::Error::InvalidScalar { .. } if key_before(text, (line, column)).is_some() => {
+            let key = key_before(text, (line, column)).unwrap_or_default();
+            let why = other.to_string();
+            let why = why.split(" at line ").next().unwrap_or_default();
+            let is_integer = why.starts_with("invalid u") || why.starts_with("invalid i");
+            format!("`{key}`: {}", if is_integer { "expected a whole number within its range" } else { why })
+        }
         other => with_example(other.to_string().split(" at line ").next().unwrap_or_default()),
     };
     (line, why)
+}
+
+/// The key of the value that begins at this position.
+fn key_before(text: &str, (line, column): (u64, u64)) -> Option<String> {
+    let row = text.lines().nth(usize::try_from(line).ok()?.checked_sub(1)?)?;
+    let before: String = row.chars().take(usize::try_from(column).ok()?.checked_sub(1)?).collect();
+    let key = before.trim_end().strip_suffix(':')?.trim_end_matches('"');
+    key.rsplit([' ', '{', ',', '"']).next().map(str::to_owned)
 }
 
 /// The nearest line above a key that has the same key in the same column.
@@ -156,6 +171,18 @@ mod tests {
             "extensions": [{"number": "101", "name": "John Doe", "password": "hush"}],
             "numbers": [{"number": "+442075866660", "to": {"extension": "101"}}]}]});
         assert_eq!(sent, expected);
+    }
+
+    #[test]
+    fn a_value_that_is_no_whole_number_is_named_by_its_key() {
+        for file in
+            ["trunks:\n  - name: a\n    calls_per_second: 0.5\n", r#"{"trunks":[{"calls_per_second":-1}]}"#]
+        {
+            assert_eq!(
+                parse(file).unwrap_err().1,
+                "`calls_per_second`: expected a whole number within its range"
+            );
+        }
     }
 
     #[test]
