@@ -231,7 +231,7 @@ impl Device {
                     || !matches!(line.stage, Stage::Connected)
             });
         }
-        let tag = message.to().tag().filter(|_| message.is_request()).unwrap_or_default();
+        let tag = if message.is_request() { message.to() } else { message.from() }.tag().unwrap_or_default();
         let at = self
             .lines
             .iter()
