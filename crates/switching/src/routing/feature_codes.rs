@@ -191,11 +191,11 @@ pub(crate) fn find_pickup<'a>(
     }
 }
 
-/// Whether the leg rings a phone or an extension's mobile, so that its call can be picked up.
+/// Whether the leg rings a phone, or an extension's mobile or forward, also at a DID of this cluster. Its call can
+/// then be picked up.
 pub(crate) fn is_ringing(leg: &LegRecord) -> bool {
-    let is_own = leg.trunk.is_empty() || !leg.forwarders().is_empty();
-    let is_phone = is_own && !linked_calls::is_loopback_flow(&leg.flow);
-    is_phone && leg.direction == LegDirection::Out && leg.answered.is_none()
+    let is_phone = leg.trunk.is_empty() && !linked_calls::is_loopback_flow(&leg.flow);
+    (is_phone || !leg.forwarders().is_empty()) && leg.direction == LegDirection::Out && leg.answered.is_none()
 }
 
 /// The digits of the slot in which the call is parked.
