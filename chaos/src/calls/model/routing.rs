@@ -104,7 +104,8 @@ impl Model {
             return None;
         }
         // "A forward does not apply to a call that its own target has placed or transferred."
-        let mut sources = call.caller.extension().into_iter().chain(history.transferor());
+        let transferor = history.transferor().filter(|by| !history.forwarders().contains(by));
+        let mut sources = call.caller.extension().into_iter().chain(transferor);
         if call.caller.numbers == [to] || sources.any(|source| to.within(call.tenant) == Some(source)) {
             return None;
         }

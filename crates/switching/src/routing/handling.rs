@@ -198,9 +198,11 @@ impl<'a> Approach<'a> {
         tenant: TenantId,
         extension: &'e Extension,
     ) -> Cow<'e, Extension> {
-        let is_transferor = || {
-            state.extension(tenant, self.sender).is_some()
-                && !diversion::has_forwarded(self.diversions, tenant, self.sender)
+        // A recall that the transferor's own forward has sent on may come back to the transferor.
+        let is_transferor = |own: &str| {
+            [self.sender, self.transferor].contains(&own)
+                && state.extension(tenant, own).is_some()
+                && !diversion::has_forwarded(self.diversions, tenant, own)
         };
         let is_source = |to: &str| {
             let mut reported = self.diversions.iter().filter(|one| one.tenant == TenantId::PROVIDER);
@@ -208,8 +210,7 @@ impl<'a> Approach<'a> {
             let own = behind.map_or(to, |(_, extension)| extension.number.as_str());
             is_spelling(state, tenant, to, self.caller)
                 || own == self.caller
-                || (own == self.sender && is_transferor())
-                || (own == self.transferor && state.extension(tenant, own).is_some())
+                || is_transferor(own)
                 || reported.any(|one| is_spelling(state, tenant, to, &one.number))
         };
         let mut own = Cow::Borrowed(extension);
