@@ -1,4 +1,4 @@
-//! Who may see a field. A field says that where it is declared, as in `#[field(secret)]`.
+//! The audiences of a field. A field names them where it is declared, as in `#[field(secret)]`.
 
 /// Those who get a value. Each audience sees less than the one before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,7 +20,7 @@ pub struct MarkedFields {
     pub write_only: &'static [&'static str],
     /// Each `pin`, and what is `for_admins`.
     pub for_admins: &'static [&'static str],
-    /// What is `private`: of a tenant's users, only the one whom the record is about sees it.
+    /// The `private` fields: of a tenant's users, only the one whom the record is about sees them.
     pub private: &'static [&'static str],
 }
 

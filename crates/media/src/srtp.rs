@@ -166,7 +166,7 @@ pub struct Srtp {
     received: Sources,
     rtcp_sent: u32,
     rtcp_received: Sources,
-    /// What is left of [`RESTART_PACKETS`].
+    /// The remainder of [`RESTART_PACKETS`].
     restart_packets: u16,
 }
 

@@ -1,4 +1,4 @@
-//! What all subjects use. It owns no table.
+//! The types that all subjects use. This group owns no table.
 //!
 //! - [`bounds`]: limits on sizes
 //! - [`escape`]: escaping of text

@@ -1,4 +1,4 @@
-//! What lists all subjects, and the cluster that runs them. It owns the nodes, the resources and the alerts.
+//! The lists of all subjects, and the cluster that runs them. This group owns the nodes, the resources and the alerts.
 //!
 //! - [`alerts`]: the table of alerts, and those that the state shows
 //! - [`apply`]: the dispatch of each command to its subject

@@ -1,4 +1,4 @@
-//! Which calls a user may see.
+//! The calls that a user may see.
 
 use tandem_state::{Call, State};
 

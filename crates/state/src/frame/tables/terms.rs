@@ -1,4 +1,4 @@
-//! What each stored table declares about itself. The trash, tenant archives and restores follow from that.
+//! The terms that each stored table declares. The trash, tenant archives and restores follow from them.
 
 use super::{State, TABLE_NUMBERS};
 use crate::shares::bound::Bound;
