@@ -6,9 +6,9 @@ import { ApiError, toApiError } from "./error";
 import { activeNode, connection, isProxied, leaveNode, probeNodes, usableNodes } from "./nodes";
 import { encodePassword, needsPassword, withPassword } from "./password";
 
-/** How long a node may take before the request goes to the next node. */
+/** How long a node may take to begin its response, before the request goes to the next node. */
 const TIMEOUT_MS = 5_000;
-/** The timeout for files and credentials, and for the last node that is left to try. */
+/** The timeout for a response's body, for files and credentials, and for the last node that is left to try. */
 const LONG_TIMEOUT_MS = 60_000;
 /** These routes hash a password, which is slow on a busy node. A repetition would find the credentials changed. */
 const CREDENTIALS = /^\/v1\/session\/(password|second-factor|recovery-codes)/;
@@ -58,6 +58,24 @@ function prepare(url: string, { method = "GET", body, condition, password, passp
   return { method, headers, body: file ?? JSON.stringify(body) };
 }
 
+/** A response whose body has arrived, or nothing. A request without `timeoutMs` has no limit for its body either. */
+async function fetchWhole(url: string, init: RequestInit, timeoutMs?: number): Promise<Response | undefined> {
+  const stop = new AbortController();
+  const stopAfter = (ms?: number) => (timeoutMs ? setTimeout(() => stop.abort(), ms) : undefined);
+  let timer = stopAfter(timeoutMs);
+  try {
+    const response = await fetch(url, { ...init, signal: stop.signal });
+    clearTimeout(timer);
+    timer = stopAfter(LONG_TIMEOUT_MS);
+    if (timeoutMs) await response.clone().blob();
+    return response;
+  } catch {
+    return undefined;
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
 /**
  * Tries each node once. At a proxy, it keeps trying for some seconds, because the proxy stands for all nodes. Returns
  * nothing if no node has responded.
@@ -68,10 +86,10 @@ async function deliver(url: string, init: RequestInit, isSlow: boolean): Promise
   for (let left = usableNodes().length; ; left -= 1) {
     const node = activeNode();
     const isLast = isPatient ? Date.now() > end : left <= 1;
-    const signal = WHOLE_TENANT.test(url) ? null : AbortSignal.timeout(isSlow || isLast ? LONG_TIMEOUT_MS : TIMEOUT_MS);
-    const response = await fetch(node + url, { ...init, signal }).catch(() => undefined);
+    const timeoutMs = WHOLE_TENANT.test(url) ? undefined : isSlow || isLast ? LONG_TIMEOUT_MS : TIMEOUT_MS;
+    const response = await fetchWhole(node + url, init, timeoutMs);
     // A proxy's 504 to a request without a time limit means that the node is still at work.
-    if (response && (!isGatewayError(response) || (!signal && response.status === 504))) return response;
+    if (response && (!isGatewayError(response) || (!timeoutMs && response.status === 504))) return response;
     // Before the login, only such a response shows that there is a proxy.
     const isNewProxy = response !== undefined && !isPatient;
     isPatient ||= isNewProxy;

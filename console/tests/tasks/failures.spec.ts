@@ -49,3 +49,28 @@ test("a list that shows its own error gets no second notice", async ({ page, mak
   await expect(page.getByRole("alert")).toHaveText([/^The list is broken/]);
   await expect(page.getByText("No conferences yet")).toBeHidden();
 });
+
+for (const fault of ["slow", "cut"]) {
+  test(`a list loads although its response's body is ${fault}`, async ({ page, makeTenant, logIn }) => {
+    // Playwright cannot send the headers before the body.
+    await page.addInitScript((fault) => {
+      const [original, cut] = [fetch, new Set<string>()];
+      window.fetch = async (url, init) => {
+        const [response, list] = [await original(url, init), /\/extensions\?.*/.exec(String(url))?.[0]];
+        if (!list || cut.has(list)) return response;
+        const bytes = new Uint8Array(await response.arrayBuffer());
+        const start = async (body: ReadableStreamDefaultController) => {
+          if (fault === "cut") throw new TypeError(`${cut.add(list).size} responses are cut`);
+          await new Promise((resolve) => setTimeout(resolve, 6_000));
+          init?.signal?.throwIfAborted();
+          body.enqueue(bytes);
+          body.close();
+        };
+        return new Response(new ReadableStream({ start }), response);
+      };
+    }, fault);
+    const tenant = await makeTenant();
+    await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions` });
+    await expect(page.getByRole("row", { name: "Ann" })).toBeVisible();
+  });
+}
