@@ -19,7 +19,7 @@ mod workplace;
 
 use std::collections::BTreeMap;
 
-use crate::calls::Call;
+use crate::calls::{Call, Calls};
 use crate::config::{Common, Kind, ScheduledCall};
 use crate::ids::{CallId, ClusterTime, TenantId};
 use crate::privacy::Person;
@@ -70,6 +70,8 @@ subject_tables! {
             waiting: OrdMap<(TenantId, String, u64), CallId>,
             /// The call that is offered to each ringing agent.
             offers: OrdMap<(TenantId, String), CallId>,
+            /// Answered callers, by tenant, agent and position.
+            served: OrdMap<(TenantId, String, u64), CallId>,
         }
         head {
             /// The number of callers that have joined any queue. Positions are never reused.
@@ -187,7 +189,7 @@ impl Queues {
         rows.map(|((_, number), agent)| (number, agent))
     }
 
-    /// Adds a queued call to the `waiting` or `offers` index.
+    /// Adds a queued call to the index of its stage.
     pub(crate) fn index_queued(&mut self, call: &Call) {
         let Some(queued) = &call.queued else { return };
         match &queued.stage {
@@ -199,23 +201,38 @@ impl Queues {
                     self.offers.insert((call.tenant, one.clone()), call.id);
                 }
             }
-            QueueStage::Served(..) | QueueStage::TurnedAway(_) => {}
+            QueueStage::Served(by, _) => {
+                self.served.insert((call.tenant, by.clone(), queued.position), call.id);
+            }
+            QueueStage::TurnedAway(_) => {}
         }
+    }
+
+    /// Whether the agent's end of a link is gone, while the caller's end has yet to start the wrap-up.
+    fn is_parting(&self, calls: &Calls, tenant: TenantId, agent: &str) -> bool {
+        let served = self.served.range((tenant, agent.to_owned(), 0)..=(tenant, agent.to_owned(), u64::MAX));
+        served.filter_map(|(_, id)| calls.active().get(id)).any(|call| !calls.conversation(call).is_whole())
     }
 
     pub(crate) fn unindex_queued(&mut self, call: &Call) {
         let Some(queued) = &call.queued else { return };
         self.waiting.remove(&(call.tenant, queued.queue.clone(), queued.position));
-        if let QueueStage::Offered(to) = &queued.stage {
-            for one in to {
-                self.offers.remove(&(call.tenant, one.clone()));
+        match &queued.stage {
+            QueueStage::Offered(to) => {
+                for one in to {
+                    self.offers.remove(&(call.tenant, one.clone()));
+                }
             }
+            QueueStage::Served(by, _) => {
+                self.served.remove(&(call.tenant, by.clone(), queued.position));
+            }
+            QueueStage::Waiting | QueueStage::TurnedAway(_) => {}
         }
     }
 }
 
 impl Queues {
     pub(crate) fn clear_index(&mut self) {
-        (self.waiting, self.offers) = (OrdMap::new(), OrdMap::new());
+        (self.waiting, self.offers, self.served) = Default::default();
     }
 }

@@ -29,6 +29,10 @@ impl<'a> Conversation<'a> {
         &self.calls
     }
 
+    pub(crate) fn is_whole(&self) -> bool {
+        self.is_whole
+    }
+
     /// Whether two parties talk with each other through these calls.
     pub(crate) fn is_connected(&self) -> bool {
         let is_bridge =

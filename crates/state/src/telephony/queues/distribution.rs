@@ -147,7 +147,10 @@ impl State {
         if self.queues.offers.contains_key(&row) {
             return (AgentState::Offered, since(|agent| agent.last_offered));
         }
-        if self.calls.is_on_call(&self.common, tenant, number) || old_system::is_on_call(self, tenant, number)
+        if self.calls.is_on_call(&self.common, tenant, number)
+            || old_system::is_on_call(self, tenant, number)
+            || (!legacy::frees_linked_agents_early(&self.common)
+                && self.queues.is_parting(&self.calls, tenant, number))
         {
             // Only a queue's call has a known start.
             let served = agent.filter(|agent| agent.last_offered > agent.last_served && agent.missed == 0);

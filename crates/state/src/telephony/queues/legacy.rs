@@ -54,4 +54,6 @@ crate::before_version! { 7:
     pub(super) fn rings_calling_mobiles;
     /// A queue's record keeps the caller who has joined, also after an attended transfer.
     pub(super) fn keeps_first_caller;
+    /// An agent who has talked through a link is idle between the ends of the two calls.
+    pub(super) fn frees_linked_agents_early;
 }
