@@ -4,3 +4,5 @@ pub mod authority;
 pub mod follower;
 mod links;
 pub mod takeover;
+
+pub(crate) use links::last_transferor;

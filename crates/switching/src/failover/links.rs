@@ -82,7 +82,7 @@ fn last_transfer(call: &Call) -> Option<&Decision> {
 }
 
 /// The party that made the call's last transfer, if it is an extension.
-pub(super) fn last_transferor(view: &State, call: &Call) -> Option<Party> {
+pub(crate) fn last_transferor(view: &State, call: &Call) -> Option<Party> {
     let extension = view.extension(call.tenant, &last_transfer(call)?.party)?;
     Some(Party { number: extension.number.clone(), name: extension.name.clone() })
 }

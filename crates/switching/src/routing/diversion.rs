@@ -20,6 +20,7 @@ use tandem_state::{Attempt, Call, CallDirection, Cause, State, TenantId};
 use super::caller_id::requests_privacy;
 use super::numbering_plan::NumberingPlan;
 use crate::call::invite_of;
+use crate::failover::last_transferor;
 
 /// The most entries in a header to or from a carrier or a phone. The INVITE should fit into one datagram.
 const SHOWN_MAX: usize = 4;
@@ -224,6 +225,24 @@ pub(crate) fn on_arrival(
         }
     }
     Ok(entering(&history, tenant, did))
+}
+
+/// Whether the call with this history is the echo of one that `extension` has transferred.
+pub(super) fn echoes_transfer(
+    state: &State,
+    tenant: TenantId,
+    history: &[Diversion],
+    extension: &str,
+) -> bool {
+    let (before_entry, _) =
+        history.split_at(history.iter().rposition(|one| is_did_of(one, tenant)).unwrap_or(0));
+    let is_echoed = |attempt: &Attempt| {
+        attempt.by.as_ref().is_some_and(|by| has_forwarded(before_entry, tenant, &by.number))
+    };
+    !before_entry.is_empty()
+        && state.calls.forwarded_out(tenant).any(|(call, attempt)| {
+            is_echoed(attempt) && last_transferor(state, call).is_some_and(|by| by.number == extension)
+        })
 }
 
 /// The calls that an inbound call from `caller` may be an echo of, each with its forwarder and whether that is certain.

@@ -200,7 +200,8 @@ impl<'a> Approach<'a> {
     ) -> Cow<'e, Extension> {
         // A recall that the transferor's own forward has sent on may come back to the transferor.
         let is_transferor = |own: &str| {
-            [self.sender, self.transferor].contains(&own)
+            ([self.sender, self.transferor].contains(&own)
+                || diversion::echoes_transfer(state, tenant, self.diversions, own))
                 && state.extension(tenant, own).is_some()
                 && !diversion::has_forwarded(self.diversions, tenant, own)
         };
