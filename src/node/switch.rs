@@ -258,7 +258,7 @@ impl tandem_api::Switch for ApiAdapter {
 }
 
 fn explanation_view(Explanation { steps, outcome, members }: Explanation) -> ExplanationView {
-    let steps = steps.into_iter().map(|(step, found)| StepView { step: step.to_owned(), found });
+    let steps = steps.into_iter().map(|(step, found)| StepView::new(step.to_owned(), found));
     let to = |outcome: &str, target| DecisionView {
         outcome: outcome.to_owned(),
         target: Some(target),

@@ -24,7 +24,10 @@ see [Change one resource](../guide/tenants.md#change-one-resource).
 - **Consistency.** A node answers reads from its own replica, which may lag. Each response gives its Raft log \
 position in `X-Tandem-Applied`.
 - **Warnings.** A write that leaves a [reference](../guide/tenants.md#references-between-resources) without a \
-target succeeds, and its response has an `X-Tandem-Warning` header for each such reference.
+target succeeds, and its response has an `X-Tandem-Warning` header for each such reference. \
+`X-Tandem-Warning-Messages` has the same warnings as a JSON array of messages, as far as 3,000 bytes of headers allow.
+- **Messages.** The wording of a sentence may change. A program reads the `message` or `messages` beside it, each with \
+a `code` and its `params`. Later releases add codes, so show the `text` of an unknown one.
 - **Pages.** A list is returned as `{\"items\": [...], \"next_cursor\": ...}`. `next_cursor` is `null` on the last page. \
 A page continues after the last row of the previous one, also with `sort`.
 

@@ -8,6 +8,7 @@ mod cluster_key;
 mod console_steps;
 mod links;
 mod lists;
+mod messages;
 mod sizes;
 mod stored_fields;
 mod versions;

@@ -423,8 +423,10 @@ fn alert_delivery(view: &State) -> Finding {
 
 fn emergency_calls(view: &State) -> Finding {
     let tenants = view.index().by_name.values();
-    let all: Vec<String> =
-        tenants.flat_map(|tenant| tandem_state::emergency::setup::warnings(view, *tenant)).collect();
+    let all: Vec<String> = tenants
+        .flat_map(|tenant| tandem_state::emergency::setup::warnings(view, *tenant))
+        .map(|one| one.text)
+        .collect();
     if all.is_empty() {
         return Finding::ok("emergency calls", "every tenant has emergency numbers, a location and a trunk");
     }

@@ -36,8 +36,10 @@ export async function request<T>(
   const response = await send(url, { method, body, condition: condition ?? (shown ? { "if-match": shown } : {}) });
   if (method === "PUT") noteSaved(url, response.headers.get("etag"));
   const text = await response.text();
-  const warning = response.headers.get("x-tandem-warning")?.replace(/\\(["'])/g, "$1");
-  if (warning) connection.dispatchEvent(new CustomEvent("warning", { detail: warning }));
+  // The repetition of a write gets the stored response, which has only the texts.
+  const [coded, texts] = ["x-tandem-warning-messages", "x-tandem-warning"].map((name) => response.headers.get(name));
+  const warnings: unknown = coded ? JSON.parse(coded) : [{ text: texts, code: "other", params: {} }];
+  if (texts) connection.dispatchEvent(new CustomEvent("warning", { detail: warnings }));
   if (method !== "GET") void refresh();
   return (text ? JSON.parse(text) : undefined) as T;
 }

@@ -7,4 +7,16 @@ export { isLimitedRole, isProvider, ownExtension, reloadAtLiveNode } from "./ses
 export { useAllows, useIsFrozen, useIsLimited, useMay, useMayAdminister, useSession, useTenant } from "./session";
 export { activeNode, connection, publicLink } from "./nodes";
 export { randomHex } from "./transport";
-export type { Input, ListPage, ListPath, Operation, Query, Result, Role, RowOf, Schemas, Session } from "./types";
+export type {
+  Input,
+  ListPage,
+  ListPath,
+  Message,
+  Operation,
+  Query,
+  Result,
+  Role,
+  RowOf,
+  Schemas,
+  Session,
+} from "./types";

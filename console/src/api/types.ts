@@ -54,3 +54,6 @@ export type ListPath = {
 export type RowOf<P extends ListPath> = Result<"get", P> extends { items: (infer Row)[] } ? Row : never;
 
 export type Query = Record<string, string | number | boolean | null | undefined>;
+
+/** A sentence of the server, with the code and the parameters from which the console words it. */
+export type Message = Schemas["CodedMessage"];

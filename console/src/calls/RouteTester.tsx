@@ -101,10 +101,10 @@ export function RouteResult({ steps, decision: { outcome, target, cause, sip }, 
       actions={<StatusBadge tone={refusal ? "bad" : "good"}>{refusal?.label ?? t("Routable")}</StatusBadge>}
     >
       <Timeline bulletSize={12} lineWidth={2} active={shown.length}>
-        {shown.map(({ step, found }, index) => (
-          <Timeline.Item key={index} title={STEPS[step] ?? humanize(step)} fz="sm">
+        {shown.map((finding, index) => (
+          <Timeline.Item key={index} title={STEPS[finding.step] ?? humanize(finding.step)} fz="sm">
             <Text size="sm" c="dimmed">
-              {routeText({ step, found }, naming)}
+              {routeText(finding, naming)}
             </Text>
           </Timeline.Item>
         ))}

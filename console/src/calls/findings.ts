@@ -2,6 +2,7 @@
 
 import type { Schemas } from "../api";
 import { t } from "../i18n";
+import type { Wordings } from "../i18n/server/reword";
 import { causeOf } from "./causes";
 
 export type Member = Schemas["ExplainedMemberView"];
@@ -35,39 +36,16 @@ export function memberText({ number, result, reason }: Member, name: Naming): st
   return result === "available" ? available(name(number)) : t("Rings {phones}.", { phones: name(number) });
 }
 
-type Wording = [pattern: RegExp, word: (parts: string[], name: Naming) => string];
-
-const skip = (pattern: RegExp, reason: string): Wording => [
-  pattern,
-  ([party = ""], name) => skipped(name(party), reasonText(reason)),
-];
-
-/** The sentences are those of crates/switching/src/routing/explain.rs and its `walk.rs`. */
-export const FINDINGS: Wording[] = [
-  skip(/^(\S+) is the caller, so the group skips it$/, "caller"),
-  skip(/^(\S+) is skipped: it is on DND$/, "dnd"),
-  skip(/^(\S+) is skipped: it blocks this caller$/, "blocked"),
-  skip(/^(\S+) is skipped: it has no registered phone$/, "unreachable"),
-  skip(/^(\S+) is skipped: its calls go to a mailbox or a call flow$/, "leads_elsewhere"),
-  skip(/^(\S+) is skipped: it is in wrap-up$/, "wrap_up"),
-  skip(/^(\S+) is skipped: it is paused$/, "paused"),
-  skip(/^(\S+) is skipped: it is logged out$/, "logged_out"),
-  skip(/^(\S+) is skipped: it is busy$/, "busy"),
-  skip(/^(\S+) is skipped: it is outside its hours$/, "outside_hours"),
-  skip(/^(\S+) is skipped: a call to it is refused$/, "refused"),
-  [/^a call to (\S+) is refused: (\S+)$/, ([to = "", cause = ""], name) => skipped(name(to), causeOf(cause).label)],
-  [/^the agent (\S+) is available$/, ([agent = ""], name) => available(name(agent))],
-  [
-    /^the tenant is using all of its (\d+) concurrent call/,
-    ([limit]) =>
-      t("The limit of {limit, plural, one {# call} other {# concurrent calls}} is reached.", { limit: Number(limit) }),
-  ],
-  [/^no call is parked in (\S+)$/, ([slot]) => t("No call is parked in {slot}.", { slot })],
-  [
-    /^no call is parked in (\S+), so (\S+) can park its call$/,
-    ([slot, by = ""], name) => t("No call is parked in {slot}, so {by} can park its call.", { slot, by: name(by) }),
-  ],
-  [/^no call rings that could be picked up$/, () => t("No call rings that could be picked up.")],
-  [/^(\S+) has no call to pull$/, ([by = ""], name) => t("{by} has no call to pull.", { by: name(by) })],
-  [/^(\S+) takes over a call$/, ([by = ""], name) => t("{by} takes over a call.", { by: name(by) })],
-];
+export const FINDINGS = {
+  skipped: ({ reason }, { number }, name) => skipped(name(String(number)), reasonText(reason)),
+  call_refused: ({ cause }, { number }, name) => skipped(name(String(number)), causeOf(cause).label),
+  agent_available: ({ agent }, _, name) => available(name(agent)),
+  all_calls_in_use: ({ limit }) =>
+    t("The limit of {limit, plural, one {# call} other {# concurrent calls}} is reached.", { limit: Number(limit) }),
+  slot_empty: ({ slot }) => t("No call is parked in {slot}.", { slot }),
+  can_park: ({ slot, by }, _, name) =>
+    t("No call is parked in {slot}, so {by} can park its call.", { slot, by: name(by) }),
+  nothing_to_pick_up: () => t("No call rings that could be picked up."),
+  nothing_to_pull: ({ by }, _, name) => t("{by} has no call to pull.", { by: name(by) }),
+  takes_call: ({ by }, _, name) => t("{by} takes over a call.", { by: name(by) }),
+} satisfies Wordings;

@@ -31,7 +31,7 @@ const subjectIn =
   ({ tenant, subject }) =>
     `${tenant ? tenantPath(tenant) : ""}/${list}/${encodeURIComponent(subject)}`;
 
-/** The page of each type of integration, by the noun in the alert's message. */
+/** The page of each type of integration, by the alert's `resource`. */
 const INTEGRATIONS: Record<string, Target> = {
   "CDR feed": () => "/settings?tab=feeds",
   CRM: subjectIn("crms"),
@@ -48,10 +48,7 @@ const INTEGRATIONS: Record<string, Target> = {
   webhook: subjectIn("webhooks"),
 };
 
-const integration: Target = (alert) => {
-  const found = Object.entries(INTEGRATIONS).find(([noun]) => alert.message.startsWith(`The ${noun} `));
-  return (found?.[1] ?? ofTenant())(alert);
-};
+const integration: Target = (alert) => (INTEGRATIONS[alert.resource ?? ""] ?? ofTenant())(alert);
 
 const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   emergency_call_failed: [t("Emergency call failed"), ofTenant("emergency")],

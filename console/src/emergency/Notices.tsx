@@ -2,17 +2,17 @@
 
 import { Alert, List, Stack } from "@mantine/core";
 import { Siren, TriangleAlert } from "lucide-react";
-import { useTenant } from "../api";
+import { type Message, useTenant } from "../api";
 import { useManages } from "../customers/account";
 import { t } from "../i18n";
 import { ServerWarning } from "../i18n/ServerText";
 import { TextLink, tenantPath } from "../kit";
 import type { Emergency } from "./queries";
 
-export function Warning({ warning }: { warning: string }) {
+export function Warning({ warning }: { warning: Message }) {
   const tenant = useTenant();
   const manages = useManages(tenant);
-  if (!/^tenant \S+ has no emergency numbers/.test(warning)) return <ServerWarning text={warning} />;
+  if (warning.code !== "no_emergency_numbers") return <ServerWarning warning={warning} />;
   return (
     <>
       {t("Emergency calls do not work, because there are no dial rules.")}{" "}
@@ -26,7 +26,8 @@ export function Warning({ warning }: { warning: string }) {
 }
 
 /** `isLinked` adds links to the page "Emergency calls". */
-export function EmergencyNotices({ view: { warnings, calls }, isLinked }: { view: Emergency; isLinked?: boolean }) {
+export function EmergencyNotices({ view, isLinked }: { view: Emergency; isLinked?: boolean }) {
+  const { warning_messages: warnings = [], calls } = view;
   const page = tenantPath(useTenant(), "emergency");
   const failed = calls.filter(({ failure }) => failure);
   const callers = [...new Set(failed.map(({ extension }) => extension))].join(", ");
@@ -56,7 +57,7 @@ export function EmergencyNotices({ view: { warnings, calls }, isLinked }: { view
           <Stack gap={4} align="flex-start">
             <List size="sm">
               {warnings.map((warning) => (
-                <List.Item key={warning}>
+                <List.Item key={warning.text}>
                   <Warning warning={warning} />
                 </List.Item>
               ))}

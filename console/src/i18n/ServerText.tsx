@@ -2,6 +2,7 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { errorText } from "../api";
+import type { Message } from "../api/types";
 import { useNames } from "../kit/names";
 
 /** `null` if the wordings did not load. */
@@ -13,12 +14,13 @@ const useMessages = () =>
     meta: { constant: true },
   }).data;
 
-export function ServerWarning({ text }: { text: string }) {
+export function ServerWarning({ warning }: { warning: Message }) {
   const [messages, names] = [useMessages(), useNames()];
-  return messages === null ? errorText(text) : messages?.warningText(text, names);
+  return messages === null ? errorText(warning.text) : messages?.warningText(warning, names);
 }
 
-export function ImportNote({ text }: { text: string }) {
+/** `fields` are those whose columns the page can name. */
+export function ImportNote({ note, fields }: { note: Message; fields?: object }) {
   const messages = useMessages();
-  return messages === null ? errorText(text) : messages?.noteText(text);
+  return messages === null ? errorText(note.text) : messages?.noteText(note, fields);
 }

@@ -107,13 +107,3 @@ export function useCalleeNames(tenant?: string): (name: string, kind?: string) =
   return (name, kind) =>
     (kind ? [lists[kind]] : Object.values(lists)).map((list) => find(list, name)?.display_name).find(Boolean) ?? name;
 }
-
-const MENTION = /\b(flow|holiday list|location|night mode|queue|ring group|room) (?:[\w-]+\/)?([\w.-]*\w)/g;
-const HEARD = /(?<=\bcaller hears )[\w.-]+(, [\w.-]+)*/;
-
-/** Puts display names into a text of the server, such as "the caller waits in the queue front-desk". */
-export function withNames(text: string, names: Names): string {
-  return text
-    .replace(MENTION, (_, noun: string, key: string) => `${noun} ${names(noun.replace(" ", "_"), key)}`)
-    .replace(HEARD, (prompts) => prompts.replace(/[\w.-]+/g, (key) => names("prompt", key)));
-}

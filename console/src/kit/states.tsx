@@ -62,7 +62,7 @@ export function FailedReads() {
 
 function ErrorBox({ error, title, retry }: ErrorProps) {
   if (!error) return null;
-  const details = error instanceof ApiError && error.errors.length > 1 ? error.errors : [];
+  const details = error instanceof ApiError && error.errors.length > 1 ? error.messages : [];
   return (
     <Alert color="red" icon={<CircleAlert size={18} />} title={title} data-error>
       {details.length === 0 && errorText(error)}

@@ -3,17 +3,19 @@ import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { withCode } from "../kit";
 
-interface Props {
+interface Props<Line> {
   title: string;
   /** The server's sentences. */
-  lines: string[];
+  lines: Line[];
   /** Whether the findings must be fixed before the cut-over. */
   isGrave?: boolean;
-  render?: (line: string) => ReactNode;
+  render?: (line: Line) => ReactNode;
 }
 
+const asText = (line: unknown): ReactNode => withCode(String(line));
+
 /** Renders nothing without findings. A long list scrolls. */
-export function Findings({ title, lines, isGrave = false, render = withCode }: Props): ReactNode {
+export function Findings<Line>({ title, lines, isGrave = false, render = asText }: Props<Line>): ReactNode {
   if (lines.length === 0) return null;
   return (
     <Alert role="note" color={isGrave ? "red" : "yellow"} icon={<TriangleAlert size={18} />} title={title}>

@@ -3,7 +3,7 @@
 import { Button, Stack } from "@mantine/core";
 import { ClipboardList, Download } from "lucide-react";
 import { type ReactNode, Suspense, lazy } from "react";
-import { type Schemas, api, apiUrl, download, useGet, useTenant } from "../api";
+import { type Message, type Schemas, api, apiUrl, download, useGet, useTenant } from "../api";
 import { Warning } from "../emergency/Notices";
 import { ConfirmButton, EmptyState, Loaded, Page, PageTabs, Section, Stat, StatGrid, StatusBadge } from "../kit";
 import { TextLink, type Tone, formatAmount, formatDateTime, formatNumber, formatRelative } from "../kit";
@@ -17,7 +17,7 @@ import { Report } from "./Report";
 const Numbers = lazy(() => import("./Numbers"));
 const OldCalls = lazy(() => import("./OldCalls"));
 const onDemand = (tab: ReactNode): ReactNode => <Suspense fallback={<Loading />}>{tab}</Suspense>;
-const inWords = (warning: string): ReactNode => <Warning warning={warning} />;
+const inWords = (warning: Message): ReactNode => <Warning warning={warning} />;
 
 type Migration = Schemas["MigrationView"];
 
@@ -47,7 +47,8 @@ const STATES: Record<string, { label: string; tone: Tone; advice: string }> = {
   },
 };
 
-function Actions({ migration: { state, collisions, activated } }: { migration: Migration }): ReactNode {
+function Actions({ migration }: { migration: Migration }): ReactNode {
+  const { state, collision_messages: collisions = [], activated } = migration;
   const path = { tenant: useTenant() };
   const name = useName("tenant", path.tenant);
   const saving = useAction(() => download(apiUrl(`${MIGRATION}/returns`, { path }), `${path.tenant}-returns.zip`));
@@ -141,7 +142,8 @@ function StoredReport({ exists }: { exists: boolean }): ReactNode {
 }
 
 function Content({ migration }: { migration: Migration }): ReactNode {
-  const { collisions, warnings, phones, numbers, has_report } = migration;
+  const { collision_messages: collisions = [], warning_messages: warnings = [] } = migration;
+  const { phones, numbers, has_report } = migration;
   return (
     <>
       <Figures migration={migration} />

@@ -5,7 +5,7 @@ import { tenantOfPath } from "../api/session";
 import { t } from "../i18n";
 import { apiWord } from "../i18n/apiWords";
 import { formatMac } from "../kit";
-import { type Names, fetchNames, withNames } from "../kit/names";
+import { type Names, fetchNames } from "../kit/names";
 
 const NOUNS: Record<string, string> = { room: t("conference"), flow: t("call flow"), "ring group": t("ring group") };
 
@@ -24,13 +24,12 @@ export async function explainInUse(error: unknown): Promise<never> {
   const names = await fetchNames(tenant);
   const role = emergencyUse(error.field ?? "", names);
   if (role) throw new Error(t('This is the {role}. Choose another under "Emergency calls" first.', { role }));
-  const users = /^is referred to by ([^;]+)/.exec(error.message)?.[1];
+  const users = error.paramsOf("referred_to")?.by as [noun: string, key: string][] | undefined;
   if (!users) throw error;
-  const list = withNames(users, names)
-    .replace(
-      /(?<=^|, )(room|flow|ring group|queue|extension|number|user)(?= )/g,
-      (noun) => NOUNS[noun] ?? apiWord(noun),
-    )
-    .replace(/\bdevice (\w{12})\b/g, (_, mac: string) => t("desk phone {mac}", { mac: formatMac(mac) }));
+  const describe = ([noun, key]: [string, string]): string =>
+    noun === "device"
+      ? t("desk phone {mac}", { mac: formatMac(key) })
+      : `${NOUNS[noun] ?? apiWord(noun)} ${names(noun.replace(" ", "_"), key)}`;
+  const list = users.map(describe).join(", ");
   throw new Error(t("This item is still used by {list}. Remove it there first.", { list }));
 }

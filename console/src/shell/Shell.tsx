@@ -3,7 +3,7 @@
 import { AppShell, Box, Burger, Group } from "@mantine/core";
 import { Suspense, lazy, useEffect, useEffectEvent, useState } from "react";
 import { useLocation } from "wouter";
-import { activeNode, connection, isProvider, queryClient, useSession } from "../api";
+import { type Message, activeNode, connection, isProvider, queryClient, useSession } from "../api";
 import { followEvents } from "../api/events";
 import { tenantOfPath } from "../api/session";
 import { stopViewing } from "../api/viewAs";
@@ -100,7 +100,7 @@ export function Shell({ onExpired }: { onExpired: () => void }) {
     const stop = new AbortController();
     const on = (name: string, listener: (event: Event) => void) => connection.addEventListener(name, listener, stop);
     on("expired", () => expire());
-    on("warning", (event) => void showWarnings((event as CustomEvent<string>).detail));
+    on("warning", (event) => void showWarnings((event as CustomEvent<Message[]>).detail));
     on("failover", () =>
       toast.info(
         t("A node does not respond. The console now uses {host}.", { host: new URL(activeNode()).host }),

@@ -23,11 +23,11 @@ function namesIn(elements) {
   ]);
 }
 
-/** The placeholders and tags of a text, and the groups of a regular expression that it refers to. */
+/** The placeholders and tags of a text. */
 function placeholders(text) {
   try {
     const names = namesIn(new IntlMessageFormat(text, "en").getAst());
-    return [...new Set([...names, ...(text.match(/\$\d/g) ?? [])])].sort();
+    return [...new Set(names)].sort();
   } catch (error) {
     return [`syntax error ${error.message}`];
   }
@@ -38,8 +38,7 @@ test("the pages of customers and users have no literal text: use `t`, or `verbat
 });
 
 test("each text is a literal, and gets exactly the values that it names", () => {
-  const needed = (text) => placeholders(text).filter((name) => !name.startsWith("$"));
-  const isRight = ({ text, names }) => text && names && needed(text).join() === names.toSorted().join();
+  const isRight = ({ text, names }) => text && names && placeholders(text).join() === names.toSorted().join();
   assertNone(uses.filter((use) => !isRight(use)).map(({ at, text }) => `${at}: ${text}`));
 });
 

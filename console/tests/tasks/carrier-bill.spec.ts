@@ -16,7 +16,7 @@ test("an operator finds the calls that only the carrier's bill has", async ({ pa
     const file = { name: "november.csv", mimeType: "text/csv", buffer: Buffer.from(BILL) };
     await page.locator("input[type=file]").setInputFiles(file);
     await page.getByRole("button", { name: "Compare" }).click();
-    await expect(page.getByText("map it with the setting “Called number”")).toBeVisible();
+    await expect(page.getByText("Use the setting “Called number”.")).toBeVisible();
 
     await page.getByRole("textbox", { name: "Called number" }).fill("Rufziel");
     await page.getByRole("checkbox", { name: "Remember these settings" }).check();

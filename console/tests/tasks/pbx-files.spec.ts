@@ -129,7 +129,7 @@ test("imports a list of phones with a column mapping", async ({ page, api, makeT
   const buffer = Buffer.from(`MAC,Seat\n${first},101\n${second},102\n`);
   await chooseFile(page, "Phone list", { name: "phones.csv", mimeType: "text/csv", buffer });
   await click(page, "Preview");
-  await expect(page.getByText("the vendor is missing or invalid")).toBeVisible();
+  await expect(page.getByText("Vendor: This value is missing or invalid.")).toBeVisible();
   await choose(page, "Vendor", "Snom");
   await choose(page, "Model", "D785");
   await click(page, "Preview");

@@ -32,7 +32,12 @@ async fn a_forward_without_a_target_gets_a_warning_on_every_path() {
     // The test client reads headers in lower case.
     let in_header = nowhere.to_lowercase();
     assert_eq!((forwarded.status, forwarded.header("x-tandem-warning")), (200, Some(in_header.as_str())));
-    assert_eq!(node.get("/v1/tenants/acme/warnings").await.body, json!({"warnings": [nowhere]}));
+    let params = json!({"noun": "extension", "key": "101", "setting": "forward.busy", "number": "102"});
+    let messages = json!([{"text": nowhere, "code": "unknown_number", "params": params}]);
+    assert_eq!(
+        node.get("/v1/tenants/acme/warnings").await.body,
+        json!({"warnings": [nowhere], "warning_messages": messages})
+    );
 
     let created = send(&node, "PUT", EXTENSION, json!({"password": "very-secret"})).await;
     assert_eq!((created.status, created.header("x-tandem-warning")), (200, None));

@@ -31,13 +31,21 @@ pub(crate) fn check(prompt: &Prompt, tries: u32, timeout: Span) -> Result<(), Re
         return Err(reason!(Required, "has no prompt"));
     }
     if !(1..=10).contains(&tries) {
-        return Err(reason!(OutOfRange, "`tries` must be 1 to 10", was = "tries are 1 to 10"));
+        return Err(reason!(
+            OutOfRange as out_of_range(least = 1, most = 10),
+            "`tries` must be {least} to {most}",
+            was = "tries are 1 to 10"
+        ));
     }
     let is_valid = (Span::seconds(1)..=Span::seconds(60)).contains(&timeout);
     if is_valid {
         Ok(())
     } else {
-        Err(reason!(OutOfRange, "`timeout` must be 1s to 60s", was = "the timeout is 1s to 60s"))
+        Err(reason!(
+            OutOfRange as out_of_range(least = "1s", most = "60s"),
+            "`timeout` must be {least} to {most}",
+            was = "the timeout is 1s to 60s"
+        ))
     }
 }
 

@@ -17,7 +17,7 @@ pub type Then = BTreeMap<String, String>;
 pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'static str, Reason)> {
     let wrong = |why: Reason| Err(("steps", why));
     if steps.len() > STEPS_MAX {
-        return wrong(reason!(BadList, "are more than {STEPS_MAX}"));
+        return wrong(reason!(BadList as at_most(most = STEPS_MAX), "are more than {STEPS_MAX}"));
     }
     if !steps.contains_key(start) {
         return Err((
@@ -32,28 +32,28 @@ pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'stati
     for (name, step) in steps {
         if !is_name(name) {
             return wrong(reason!(
-                BadName,
-                "{name:?}: a step name must be 1 to 63 of a-z, A-Z, 0-9, '-' and '_'",
+                BadName as bad_characters(most = 63, characters = "a-z A-Z 0-9 - _", step = name),
+                "{name:?}: a step name must be 1 to {most} of a-z, A-Z, 0-9, '-' and '_'",
                 was = "{name:?}: a name has 1 to 63 of a-z, A-Z, 0-9, '-' and '_'"
             ));
         }
         if let Err(why) = step.check() {
-            return wrong(why.prefixed(&format!("{name}: ")));
+            return wrong(why.with("step", name).prefixed(&format!("{name}: ")));
         }
         for (outcome, next) in &step.then {
             if !step.ends_with(outcome) {
                 let (known, former) = (step.outcomes(), step.outcomes().replace("unstaffed, ", ""));
                 return wrong(reason!(
-                    UnknownOutcome,
+                    UnknownOutcome as unknown_outcome(outcome, step = name),
                     "{name}: has no outcome {outcome:?}; its outcomes are {known}",
                     was = "{name}: never ends with {outcome:?}; it ends with {former}",
                 ));
             }
             if !steps.contains_key(next) {
                 return wrong(reason!(
-                    UnknownStep,
-                    "{name}: {outcome} leads to {next:?}, which is not a step of this flow",
-                    was = "{name}: {outcome} leads to {next:?}, which is none of the steps"
+                    UnknownStep as missing(name = next, step = name),
+                    "{step}: {outcome} leads to {next:?}, which is not a step of this flow",
+                    was = "{step}: {outcome} leads to {next:?}, which is none of the steps"
                 ));
             }
         }
@@ -62,7 +62,7 @@ pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'stati
     for (name, step) in steps {
         if let Some(missing) = step.reads_variables().into_iter().find(|needed| !defined.contains(needed)) {
             return wrong(reason!(
-                UnknownVariable,
+                UnknownVariable as unset_variable(variable = missing, step = name),
                 "{name}: no step sets the variable {missing:?}",
                 was = "{name}: no step gives the value {missing:?}"
             ));
@@ -70,7 +70,7 @@ pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'stati
     }
     match find_busy_loop(steps) {
         Some(names) => wrong(reason!(
-            Loop,
+            Loop as busy_loop(steps = names),
             "form a loop that takes no time: {}",
             was = "go round in a circle that takes no time: {}",
             names.join(" -> ")

@@ -4,7 +4,8 @@
 //! To add a kind of step, add a file in `step/` and a row in `for_each_kind`. The file defines the step's settings
 //! for the apply file and the API, its replicated state, and a function that turns events into [`Action`]s.
 //!
-//! A check refuses a value with a [`Reason`], here and in the replicated state.
+//! A check refuses a value with a [`Reason`], here and in the replicated state. Other sentences for people are
+//! [`Message`]s.
 //!
 //! This crate never knows legs, SIP, media, clocks or the caller's identity. The code that runs a step executes its
 //! actions. Start reading at [`step`], then [`graph`].
@@ -12,6 +13,7 @@
 mod dtmf_input;
 pub mod duration;
 pub mod graph;
+mod message;
 pub mod prompt;
 mod reasons;
 pub mod simulation;
@@ -21,6 +23,7 @@ pub mod variables;
 
 pub use duration::Span;
 pub use graph::{Progress, Then};
+pub use message::{Message, Param};
 pub use prompt::Prompt;
 pub use reasons::{Reason, ReasonCode};
 pub use speech::{Language, Sentence, Text, Utterance};

@@ -6,6 +6,8 @@ use std::ops::Deref;
 use serde::{Deserialize, Serialize};
 use tandem_encoding::{DecodeError, Reader, Record, Shape, Writer};
 
+use crate::{Message, Param};
+
 macro_rules! codes {
     ($($code:ident: $meaning:literal,)*) => {
         /// The stable code of a [`Reason`], for programs. A released code is never renamed.
@@ -72,17 +74,26 @@ codes! {
     OptedOut: "The recipient is on the tenant's SMS opt-out list.",
 }
 
-/// Makes a [`Reason`] from a [`ReasonCode`] and a format string.
+/// Makes a [`Reason`] from a [`ReasonCode`] and a format string. `as` gives it the code and parameters of a
+/// [`message!`](crate::message), as in `OutOfRange as at_most(most = MAX)`.
 ///
 /// `was` is the text that state machine versions 1 to 4 store. A check that they have keeps it for ever, because their
 /// logs must replay to the same hash.
 #[macro_export]
 macro_rules! reason {
-    ($code:ident, $text:literal, was = $was:literal $(, $argument:expr)* $(,)?) => {
-        $crate::reason!($code, $text $(, $argument)*).formerly(format_args!($was $(, $argument)*))
+    ($code:ident, $($rest:tt)+) => {
+        $crate::reason!($code as other, $($rest)+)
     };
-    ($code:ident, $text:literal $(, $argument:expr)* $(,)?) => {
-        $crate::Reason::coded($crate::ReasonCode::$code, format_args!($text $(, $argument)*))
+    (
+        $code:ident as $message:ident $(($($params:tt)*))?, $text:literal, was = $was:literal $(, $argument:expr)* $(,)?
+    ) => {
+        $crate::with_params!(($($($params)*)?), |params| {
+            let message = $crate::Message::new(stringify!($message), params, format_args!($text $(, $argument)*));
+            $crate::Reason::of($crate::ReasonCode::$code, message).formerly(format_args!($was $(, $argument)*))
+        })
+    };
+    ($code:ident as $message:ident $(($($params:tt)*))?, $($format:tt)+) => {
+        $crate::Reason::of($crate::ReasonCode::$code, $crate::message!($message($($($params)*)?), $($format)+))
     };
 }
 
@@ -94,15 +105,14 @@ macro_rules! reason {
 #[derive(Debug, Clone, Default)]
 pub struct Reason {
     code: Option<ReasonCode>,
-    text: Box<str>,
+    message: Box<Message>,
     former: Option<Box<str>>,
     is_decoded: bool,
 }
 
 impl Reason {
-    #[doc(hidden)]
-    pub fn coded(code: ReasonCode, text: fmt::Arguments<'_>) -> Reason {
-        Reason { code: Some(code), text: fmt::format(text).into(), former: None, is_decoded: false }
+    pub fn of(code: ReasonCode, message: Message) -> Reason {
+        Reason { code: Some(code), message: Box::new(message), former: None, is_decoded: false }
     }
 
     #[doc(hidden)]
@@ -114,9 +124,18 @@ impl Reason {
         self.code
     }
 
-    /// The text for users. A reason that was decoded has only its stored text, and returns `None`.
+    /// The message for users. A reason that was decoded has only its stored text, and returns `None`.
+    pub fn message(&self) -> Option<&Message> {
+        (!self.is_decoded).then_some(&self.message)
+    }
+
     pub fn text(&self) -> Option<&str> {
-        (!self.is_decoded).then_some(&*self.text)
+        self.message().map(|message| message.text.as_str())
+    }
+
+    /// See [`Message::with`].
+    pub fn with(self, name: &str, value: &dyn Param) -> Reason {
+        Reason { message: Box::new(self.message.with(name, value)), ..self }
     }
 
     /// Puts words before the text, and keeps the code.
@@ -126,12 +145,12 @@ impl Reason {
 
     /// Like [`Reason::prefixed`], where versions 1 to 4 store other words.
     pub fn after(self, prefix: &str, former_prefix: &str) -> Reason {
-        let (text, former) = (format!("{prefix}{}", self.text), format!("{former_prefix}{self}"));
-        Reason { text: text.into(), former: Some(former.into()), ..self }
+        let former = Some(format!("{former_prefix}{self}").into());
+        Reason { message: Box::new(self.message.between(prefix, "")), former, ..self }
     }
 
     fn stored_text(&self) -> &str {
-        self.former.as_deref().unwrap_or(&self.text)
+        self.former.as_deref().unwrap_or(&self.message.text)
     }
 }
 
@@ -167,7 +186,7 @@ impl Record for Reason {
 
     fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let text = <String as Record>::take(from)?;
-        Ok(Reason { text: text.into_boxed_str(), is_decoded: true, ..Reason::default() })
+        Ok(Reason { message: Box::new(text.into()), is_decoded: true, ..Reason::default() })
     }
 
     fn absent() -> Option<Self> {

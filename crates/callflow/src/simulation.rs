@@ -12,7 +12,7 @@ use crate::step::{
 };
 use crate::step::{ExtensionSearch, SearchResult};
 use crate::step::{RingTurn, Setting, TurnRequest, WantedTurn};
-use crate::{Fact, Lookup, QueueExits, QueueStatus};
+use crate::{Fact, Lookup, Message, QueueExits, QueueStatus, message};
 
 /// The outcome of dialling these numbers in this step, such as `busy`, or `None` if one of them answers. A queue dials
 /// no number.
@@ -40,8 +40,7 @@ pub struct SimulatedCaller<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TranscriptLine {
     pub step: String,
-    /// Human-readable text.
-    pub text: String,
+    pub text: Message,
     /// The numbers or the named target that this action dials.
     pub dialled: Vec<String>,
     /// The members that a ring group passes over.
@@ -57,9 +56,6 @@ enum Next {
     AwaitInput,
     End,
 }
-
-/// The end of the text about a queue in which the caller is served.
-pub const AGENT_ANSWERS: &str = ", and an agent answers";
 
 /// Bounds the simulation, because a call flow can loop until the caller hangs up.
 const EVENTS_MAX: usize = 200;
@@ -86,7 +82,7 @@ pub fn simulate(
         };
         for action in actions {
             if let Action::Enter { outcome, step: entered } = action {
-                transcript.push(line(step, format!("ends with {outcome}"), Vec::new()));
+                transcript.push(line(step, message!(step_ends(outcome), "ends with {outcome}"), Vec::new()));
                 (step, next) = (entered, None);
                 continue;
             }
@@ -110,14 +106,19 @@ pub fn simulate(
             Some(Next::End) | None => return transcript,
             Some(Next::AwaitInput) => match keys.next() {
                 Some(key) => {
-                    transcript.push(line(step, format!("the caller presses {key}"), Vec::new()));
+                    transcript.push(line(
+                        step,
+                        message!(presses(digit = key), "the caller presses {key}"),
+                        Vec::new(),
+                    ));
                     Event::Digit(key)
                 }
                 None => Event::TimerExpired,
             },
         };
     }
-    let (step, text) = (progress.step().to_owned(), "the simulation stops at its event limit".to_owned());
+    let (step, text) =
+        (progress.step().to_owned(), message!(event_limit, "the simulation stops at its event limit"));
     transcript.push(TranscriptLine { step, text, dialled: Vec::new(), logged_out: Vec::new(), progress });
     transcript
 }
@@ -128,68 +129,102 @@ fn simulate_action(
     caller: &SimulatedCaller,
     step: Option<&Step>,
     progress: &Progress,
-) -> (Option<String>, Option<Next>) {
+) -> (Option<Message>, Option<Next>) {
     let event = |event| Some(Next::Event(event));
     match action {
-        Action::Play(prompts) => {
-            (Some(format!("the caller hears {}", names(&prompts))), event(Event::Played))
-        }
-        Action::PlayLoop(prompts) => (Some(format!("the caller hears {} in a loop", names(&prompts))), None),
+        Action::Play(prompts) => (
+            Some(message!(hears(prompts = names(&prompts)), "the caller hears {}", prompts.join(", "))),
+            event(Event::Played),
+        ),
+        Action::PlayLoop(prompts) => (
+            Some(message!(
+                hears(prompts = names(&prompts)),
+                "the caller hears {} in a loop",
+                prompts.join(", ")
+            )),
+            None,
+        ),
         Action::PlayMessage(..) => {
-            (Some("the caller hears a voicemail message".to_owned()), event(Event::Played))
+            (Some(message!(hears_voicemail, "the caller hears a voicemail message")), event(Event::Played))
         }
         Action::SetTimer(_) => (None, Some(Next::AwaitInput)),
         Action::FindExtension(search) => {
             let result = (caller.extensions)(search);
             let by_name =
                 result.entry.as_ref().filter(|_| matches!(result.search, ExtensionSearch::Name { .. }));
-            let what = by_name.map(|entry| format!("the directory finds extension {}", entry.number));
+            let what = by_name.map(|entry| {
+                message!(
+                    directory_finds(extension = entry.number),
+                    "the directory finds extension {}",
+                    entry.number
+                )
+            });
             (what, event(Event::ExtensionSearched(Box::new(result))))
         }
         Action::RequestTurn(request) => {
             let is_first = request.cursor.passed == 0 && request.wanted == WantedTurn::Next;
-            let what = is_first.then(|| format!("the call reaches the ring group {}", request.group));
+            let what = is_first.then(|| {
+                message!(
+                    reaches_group(group = request.group),
+                    "the call reaches the ring group {}",
+                    request.group
+                )
+            });
             (what, event(Event::RingTurn(Box::new((caller.ring_group)(&request)))))
         }
-        Action::NoteMembers { logged_out, .. } => {
-            ((!logged_out.is_empty()).then(|| format!("logged out: {}", logged_out.join(", "))), None)
-        }
+        Action::NoteMembers { logged_out, .. } => (
+            (!logged_out.is_empty())
+                .then(|| message!(logged_out(members = logged_out), "logged out: {}", logged_out.join(", "))),
+            None,
+        ),
         Action::Overflow { group, .. } => {
-            (Some(format!("no member answers, so the ring group {group} overflows")), None)
+            (Some(message!(overflows(group), "no member answers, so the ring group {group} overflows")), None)
         }
         Action::Dial { to, .. } => {
             if let Some(target) = named_target(&to) {
-                return (Some(format!("the call continues in {target}")), Some(Next::End));
+                return (Some(target), Some(Next::End));
             }
             match (caller.unanswered)(&to, progress) {
                 Some(why) => (Some(ringing_text(&to, false)), event(Event::Unanswered(why))),
                 None => (Some(ringing_text(&to, true)), Some(Next::End)),
             }
         }
-        Action::Record(extension) => (Some(format!("the caller leaves a voicemail for {extension}")), None),
-        Action::RecordName => (Some("the caller records a name".to_owned()), None),
-        Action::Mailbox(MailboxAction::Ask(MailboxRequest::LogIn { mailbox, .. })) => {
-            (Some("the PIN is assumed to be right".to_owned()), event(Event::MailboxReply(Some(mailbox))))
-        }
+        Action::Record(extension) => (
+            Some(message!(
+                leaves_voicemail(mailbox = extension),
+                "the caller leaves a voicemail for {extension}"
+            )),
+            None,
+        ),
+        Action::RecordName => (Some(message!(records_name, "the caller records a name")), None),
+        Action::Mailbox(MailboxAction::Ask(MailboxRequest::LogIn { mailbox, .. })) => (
+            Some(message!(pin_assumed, "the PIN is assumed to be right")),
+            event(Event::MailboxReply(Some(mailbox))),
+        ),
         Action::Mailbox(MailboxAction::Ask(_)) => (None, event(Event::MailboxReply(None))),
-        Action::Mailbox(MailboxAction::Open(_) | MailboxAction::Next) => {
-            (Some("the mailbox is empty in a simulation".to_owned()), event(Event::NextMessage(false)))
-        }
+        Action::Mailbox(MailboxAction::Open(_) | MailboxAction::Next) => (
+            Some(message!(mailbox_empty, "the mailbox is empty in a simulation")),
+            event(Event::NextMessage(false)),
+        ),
         Action::ChangeSetting(
             Setting::Forward { to: value, .. }
             | Setting::SpeedDial { to: value, .. }
             | Setting::WakeUp(value)
             | Setting::Sit(value),
         ) if value.is_empty() => (
-            Some("a setting of the caller's extension would be cancelled".to_owned()),
+            Some(message!(setting_changes, "a setting of the caller's extension would be cancelled")),
             event(Event::SettingChanged(Some("switched-off"))),
         ),
         Action::ChangeSetting(_) => (
-            Some("a setting of the caller's extension would change".to_owned()),
+            Some(message!(setting_changes, "a setting of the caller's extension would change")),
             event(Event::SettingChanged(Some("switched-on"))),
         ),
         Action::GetLocalTime => (
-            Some(format!("the local time is {}", caller.at.strftime("%a %H:%M"))),
+            Some(message!(
+                local_time(time = caller.at.strftime("%H:%M").to_string()),
+                "the local time is {}",
+                caller.at.strftime("%a %H:%M")
+            )),
             event(Event::LocalTime(caller.at)),
         ),
         Action::LookUp(lookup) => {
@@ -201,11 +236,17 @@ fn simulate_action(
             let values = returns.iter().map(|name| ((*name).to_owned(), "1".to_owned())).collect();
             let known = step.and_then(|step| step.then.keys().find(|outcome| *outcome != "failed"));
             let outcome = caller.webhook_outcome.or(known.map(String::as_str)).unwrap_or("done").to_owned();
-            let what = format!("the webhook {} is assumed to return {outcome:?}", request.url);
+            let what = message!(
+                webhook_assumed(url = request.url, outcome),
+                "the webhook {} is assumed to return {outcome:?}",
+                request.url
+            );
             (Some(what), event(Event::WebhookReply(WebhookReply { outcome, values })))
         }
         Action::QueryQueue(queue) => simulate_queue(&queue, caller, step, progress),
-        Action::LeaveQueue { queue, .. } => (Some(format!("the caller leaves the queue {queue}")), None),
+        Action::LeaveQueue { queue, .. } => {
+            (Some(message!(leaves_queue(queue), "the caller leaves the queue {queue}")), None)
+        }
         Action::RequestAdmission { conference, .. } => {
             let open = AdmissionResult::Admitted {
                 is_moderator: false,
@@ -215,27 +256,35 @@ fn simulate_action(
                 records_name: false,
             };
             (
-                Some(format!("the caller asks to join the conference {conference}")),
+                Some(message!(
+                    asks_to_join(conference),
+                    "the caller asks to join the conference {conference}"
+                )),
                 event(Event::Admission(open)),
             )
         }
-        Action::Speak(utterance) => {
-            (Some(format!("the caller hears \"{}\"", utterance.text)), event(Event::Played))
-        }
+        Action::Speak(utterance) => (
+            Some(message!(hears_speech(words = utterance.text), "the caller hears \"{}\"", utterance.text)),
+            event(Event::Played),
+        ),
         Action::JoinConference { .. } => {
-            (Some("the caller joins the conference".to_owned()), Some(Next::End))
+            (Some(message!(joins_conference, "the caller joins the conference")), Some(Next::End))
         }
-        Action::Fax(fax) => {
-            (Some(format!("a fax is received for {}", fax.of)), event(Event::FaxFinished(true)))
-        }
+        Action::Fax(fax) => (
+            Some(message!(receives_fax(extension = fax.of), "a fax is received for {}", fax.of)),
+            event(Event::FaxFinished(true)),
+        ),
         Action::Stream(stream) => {
             let (what, update) = crate::step::simulate_stream(&stream, caller.webhook_outcome);
             (Some(what), event(Event::Stream(update)))
         }
-        Action::FindMonitorTarget(of) => {
-            (Some(format!("the caller monitors the call of {of}")), Some(Next::End))
+        Action::FindMonitorTarget(of) => (
+            Some(message!(monitors(extension = of), "the caller monitors the call of {of}")),
+            Some(Next::End),
+        ),
+        Action::End(outcome) => {
+            (Some(message!(call_ends(outcome), "ends with {outcome}, and the call ends")), Some(Next::End))
         }
-        Action::End(outcome) => (Some(format!("ends with {outcome}, and the call ends")), Some(Next::End)),
         Action::StopPlayback
         | Action::StopRinging
         | Action::CancelDial
@@ -256,13 +305,20 @@ fn simulate_action(
 }
 
 /// The transcript's text for these numbers ringing.
-pub fn ringing_text(numbers: &[String], is_answered: bool) -> String {
+pub fn ringing_text(numbers: &[String], is_answered: bool) -> Message {
     let answer = if is_answered { ", and the call is answered" } else { "" };
     match numbers {
-        [] => "nobody rings".to_owned(),
-        [one] => format!("{one} rings{answer}"),
-        _ => format!("{} ring{answer}", numbers.join(", ")),
+        [] => message!(nobody_rings, "nobody rings"),
+        [one] => message!(rings(numbers), "{one} rings{answer}"),
+        _ => message!(rings(numbers), "{} ring{answer}", numbers.join(", ")),
     }
+}
+
+/// The end of the text about a queue in which the caller is served.
+pub const AGENT_ANSWERS: &str = ", and an agent answers";
+
+fn waiting_text(queue: &str, end: &str) -> Message {
+    message!(waits_in_queue(queue), "the caller waits in the queue {queue}{end}")
 }
 
 fn simulate_queue(
@@ -270,28 +326,32 @@ fn simulate_queue(
     caller: &SimulatedCaller,
     step: Option<&Step>,
     progress: &Progress,
-) -> (Option<String>, Option<Next>) {
+) -> (Option<Message>, Option<Next>) {
     let (fact, mut status) = ((caller.look_up)(&Lookup::Queue(queue.to_owned())), QueueStatus::default());
     if let Fact::Queue { exits, is_full, is_unstaffed } = fact.clone() {
         status.decision = is_full.then(|| QueueDecision::Ended(QueueExits::FULL.to_owned()));
         (status.exits, status.is_unstaffed) = (exits, is_unstaffed);
     }
-    let waits = format!("the caller waits in the queue {queue}");
     let may_leave = step.is_some_and(|step| status.exits.leads_on(QueueExits::UNSTAFFED, &step.then));
     let text = if status.decision.is_some() || (status.is_unstaffed && may_leave) {
-        format!("{} at the queue {queue}", fact.describe())
+        fact.describe().with("queue", &queue).between("", &format!(" at the queue {queue}"))
     } else if (caller.unanswered)(&[], progress).is_some() {
         status.decision = Some(QueueDecision::Ended(QueueExits::TIMEOUT.to_owned()));
-        format!("{waits} until the maximum wait time is reached")
+        waiting_text(queue, " until the maximum wait time is reached")
     } else {
-        return (Some(format!("{waits}{AGENT_ANSWERS}")), Some(Next::End));
+        return (Some(waiting_text(queue, AGENT_ANSWERS)), Some(Next::End));
     };
     (Some(text), Some(Next::Event(Event::QueueStatus(status))))
 }
 
 /// Describes a target such as `queue:support`, at which no phone rings. `None` for numbers.
-fn named_target(to: &[String]) -> Option<String> {
+fn named_target(to: &[String]) -> Option<Message> {
     let (kind, name) = to.first()?.split_once(':')?;
+    continuing_text(kind, name)
+}
+
+/// The transcript's text for a call that goes on in a resource. `kind` is as in a target such as `queue:support`.
+pub fn continuing_text(kind: &str, name: &str) -> Option<Message> {
     let noun = match kind {
         "flow" => "call flow",
         "queue" => "queue",
@@ -300,11 +360,11 @@ fn named_target(to: &[String]) -> Option<String> {
         "voicemail" => "mailbox",
         _ => return None,
     };
-    Some(format!("the {noun} {name}"))
+    Some(message!(continues_in(kind, name), "the call continues in the {noun} {name}"))
 }
 
-fn names(prompts: &[Prompt]) -> String {
-    prompts.iter().map(Prompt::name).collect::<Vec<_>>().join(", ")
+fn names(prompts: &[Prompt]) -> Vec<String> {
+    prompts.iter().map(|prompt| prompt.name().to_string()).collect()
 }
 
 #[cfg(test)]

@@ -50,7 +50,7 @@ pub fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<Statement
     }
     let add = |parser: camt::Parser, (name, bytes): &(String, Vec<u8>)| {
         decode_text(bytes)
-            .and_then(|text| parser.read(&text))
+            .and_then(|text| Ok(parser.read(&text)?))
             .map_err(|why| format!("{}: {why}", excerpt(name)))
     };
     let mut chosen = files.iter().filter(|(name, _)| mapping.get("file").is_none_or(|wanted| wanted == name));

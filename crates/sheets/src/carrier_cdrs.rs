@@ -5,19 +5,20 @@ mod compare;
 mod matching;
 
 use jiff::tz::TimeZone;
-use tandem_state::ClusterTime;
 use tandem_state::billing::money::Money;
+use tandem_state::{ClusterTime, Message, message};
 
 use self::cells::Formats;
 pub use self::cells::{CallKey, Number};
 pub use self::compare::{Basis, Comparison, Difference, Kind, OwnCall, Rules, Sums, compare};
 pub use self::matching::MARGIN_MS;
 use crate::errors::{ImportError, RowErrors};
-use crate::layout::{Doubt, Layout, Schema, Words, is_among};
+use crate::layout::{Doubt, Layout, Schema, UNIT, Words, is_among};
 use crate::mapping::Mapping;
 use crate::rates::{amount, currency, is_hundredth, is_money};
 use crate::report::{Report, RowNotes};
 use crate::table::{Limits, Row};
+use crate::{Answer, advise};
 
 /// The units of a length, other than seconds.
 const OTHER_UNITS: &str = "min mins minute minutes minuten ms msec millisecond milliseconds";
@@ -163,7 +164,7 @@ pub fn read(
             Ok(None) => notes
                 .add("free lines without seconds, or with such a status, are left out as unanswered", line),
             Err((field, cause)) => {
-                errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), &cause)
+                errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), cause)
             }
         }
     }
@@ -174,12 +175,16 @@ pub fn read(
     let (mut report, has_prices) = (sheet.report(), sheet.has(Field::Price));
     report.notes.extend(notes.texts());
     if !has_prices {
-        report.notes.push("prices are not compared; name their column with --map price=COLUMN".to_owned());
+        report.notes.push(advise!(
+            message!(prices_not_compared, "prices are not compared"),
+            "; name their column with {}",
+            Answer::open("price", "COLUMN")
+        ));
     }
     Ok(Bill { calls, has_prices, report })
 }
 
-fn check_columns(sheet: &Sheet<'_>) -> Result<(), String> {
+fn check_columns(sheet: &Sheet<'_>) -> Result<(), Message> {
     let required: [(&str, &[Field]); 3] = [
         ("to", &[Field::To]),
         ("start", &[Field::Start, Field::Date]),
@@ -207,8 +212,7 @@ fn doubt<'a>(sheet: &Sheet<'a>, column: usize, own_currency: &str) -> Option<Dou
     let is_chosen =
         ["seconds", "minutes", "milliseconds"].iter().any(|name| sheet.mapping.get(name).is_some());
     if is_among(OTHER_UNITS, first) && sheet.has(Field::Seconds) && !is_chosen {
-        let advice = "say what the lengths are in, as in --map minutes=COLUMN or --map seconds=COLUMN";
-        return found(("a call's length", advice), &|_| true);
+        return found(("a call's length", UNIT), &|_| true);
     }
     // `Price` heads both the price of a call and that of a minute.
     let is_vague = sheet.mapping.get("price").is_none() && is_among("price", &sheet.label_of(Field::Price));

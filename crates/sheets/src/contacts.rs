@@ -11,6 +11,7 @@ mod write;
 use tandem_state::bounds::{DISPLAY_NAME_MAX, truncate};
 use tandem_state::config::{Contact, check_email};
 use tandem_state::crm::{ContactNumber, NUMBERS_PER_CONTACT_MAX, PhoneLabel};
+use tandem_state::{Message, message};
 
 use crate::errors::{Examples, ImportError, excerpt};
 use crate::table::decode_text;
@@ -26,7 +27,7 @@ pub struct ContactList {
     /// The number of entries that were left out.
     pub skipped: usize,
     /// Messages about all that was left out.
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
 }
 
 /// An entry as the file has it.
@@ -52,9 +53,9 @@ pub fn read(bytes: &[u8]) -> Result<ContactList, ImportError> {
     };
     let (mut omissions, count) = (Omissions::default(), entries.len());
     let contacts: Vec<Contact> = entries.into_iter().filter_map(|entry| omissions.contact(entry)).collect();
-    let notes: Vec<String> = notes.into_iter().chain(omissions.notes()).collect();
+    let notes: Vec<Message> = notes.into_iter().chain(omissions.notes()).collect();
     if contacts.is_empty() {
-        let why = "the file has no contact with a name and a phone number".to_owned();
+        let why = message!(no_contacts, "the file has no contact with a name and a phone number");
         return Err(ImportError([why].into_iter().chain(notes).collect()));
     }
     Ok(ContactList { skipped: count - contacts.len(), contacts, notes })
@@ -132,19 +133,16 @@ impl Omissions {
         Some(number)
     }
 
-    fn notes(&self) -> Vec<String> {
+    fn notes(&self) -> Vec<Message> {
         let all = [
-            ("entries without a name or a company are skipped", &self.nameless),
-            ("contacts without a phone number are skipped", &self.numberless),
-            ("numbers that cannot be dialled are left out", &self.bad_numbers),
-            ("the extension after a number is left out", &self.extensions),
-            ("only the first ten numbers of a contact are kept", &self.surplus),
-            ("invalid e-mail addresses are left out", &self.bad_emails),
+            (message!(nameless_skipped, "entries without a name or a company are skipped"), &self.nameless),
+            (message!(numberless_skipped, "contacts without a phone number are skipped"), &self.numberless),
+            (message!(invalid_left_out, "numbers that cannot be dialled are left out"), &self.bad_numbers),
+            (message!(extensions_left_out, "the extension after a number is left out"), &self.extensions),
+            (message!(surplus_numbers, "only the first ten numbers of a contact are kept"), &self.surplus),
+            (message!(invalid_left_out, "invalid e-mail addresses are left out"), &self.bad_emails),
         ];
-        all.iter()
-            .filter(|(_, examples)| examples.count > 0)
-            .map(|(what, which)| format!("{what}: {which}"))
-            .collect()
+        all.into_iter().filter_map(|(note, examples)| examples.after(note)).collect()
     }
 }
 

@@ -2,10 +2,15 @@
 
 use std::borrow::Cow;
 
-use crate::mapping::Mapping;
+use tandem_state::{Message, message};
 
-pub(crate) const AMBIGUOUS: &str =
-    "may have a decimal mark or a thousands separator; use --map decimal=point or --map decimal=comma";
+use crate::mapping::Mapping;
+use crate::{Answer, advise};
+
+pub(crate) fn ambiguous() -> Message {
+    let question = message!(unclear_decimal_mark, "may have a decimal mark or a thousands separator");
+    advise!(question, "; use {} or {}", Answer::word("decimal", "point"), Answer::word("decimal", "comma"))
+}
 
 /// The decimal mark that the mapping gives, or else that of the first cell which leaves no doubt.
 pub(crate) fn mark_of<'a>(
@@ -37,12 +42,12 @@ pub(crate) fn revealed_mark(cell: &str) -> Option<char> {
 }
 
 /// A number without its thousands separators, in a file with this decimal mark.
-pub(crate) fn without_groups(cell: &str, mark: Option<char>) -> Result<Cow<'_, str>, &'static str> {
+pub(crate) fn without_groups(cell: &str, mark: Option<char>) -> Result<Cow<'_, str>, Message> {
     let separator = match revealed_mark(cell).or(mark) {
         _ if !cell.contains(['.', ',']) || cell.contains(':') => return Ok(Cow::Borrowed(cell)),
         Some('.') => ',',
         Some(_) => '.',
-        None => return Err(AMBIGUOUS),
+        None => return Err(ambiguous()),
     };
     Ok(Cow::Owned(cell.replace(separator, "")))
 }

@@ -2,21 +2,28 @@
 
 use std::fmt;
 
+use tandem_state::Message;
 use tandem_state::bounds::truncate;
 
 /// Why a file was refused: one message for each cause.
 #[derive(Debug, PartialEq, Eq)]
-pub struct ImportError(pub Vec<String>);
+pub struct ImportError(pub Vec<Message>);
 
 impl From<String> for ImportError {
     fn from(why: String) -> ImportError {
+        ImportError(vec![why.into()])
+    }
+}
+
+impl From<Message> for ImportError {
+    fn from(why: Message) -> ImportError {
         ImportError(vec![why])
     }
 }
 
 impl fmt::Display for ImportError {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(&self.0.join("; "))
+        out.write_str(&Message::texts(&self.0).join("; "))
     }
 }
 
@@ -47,6 +54,16 @@ impl Examples {
             self.first.push(item());
         }
     }
+
+    /// A note with these examples, unless there is none.
+    pub(crate) fn after(&self, note: Message) -> Option<Message> {
+        (self.count > 0).then(|| note.with("examples", &self.to_param()).between("", &format!(": {self}")))
+    }
+
+    /// The form in a message's parameters.
+    pub(crate) fn to_param(&self) -> serde_json::Value {
+        serde_json::json!({"first": self.first, "more": self.count - self.first.len()})
+    }
 }
 
 impl fmt::Display for Examples {
@@ -59,6 +76,14 @@ impl fmt::Display for Examples {
     }
 }
 
+/// Puts the line, the column and the cell's value before a cause. `column` and `cell` may be empty.
+pub(crate) fn in_cell(line: usize, column: &str, cell: &str, cause: Message) -> Message {
+    let place = if column.is_empty() { String::new() } else { format!(", column {column}") };
+    let value = if cell.is_empty() { String::new() } else { format!("{cell:?} ") };
+    let cause = cause.with("line", &line).with("column", &column).with("cell", &cell);
+    cause.between(&format!("line {line}{place}: {value}"), "")
+}
+
 /// The invalid rows of a file.
 #[derive(Debug, Default)]
 pub struct RowErrors(Vec<Group>);
@@ -68,42 +93,52 @@ struct Group {
     column: String,
     cause: String,
     /// The message for the first row with this cause.
-    message: String,
+    message: Message,
     other_lines: Examples,
 }
 
 impl RowErrors {
     /// Records an invalid row. `cause` continues a sentence that starts with `value`, and is the same text for all rows
     /// with that fault. `column` and `value` may be empty.
-    pub fn add(&mut self, line: usize, column: &str, value: &str, cause: &str) {
-        self.add_to_group(line, column, cause, || {
-            let place =
-                if column.is_empty() { String::new() } else { format!(", column {}", excerpt(column)) };
-            let value = if value.is_empty() { String::new() } else { format!("{:?} ", excerpt(value)) };
-            format!("line {line}{place}: {value}{cause}")
+    pub fn add(&mut self, line: usize, column: &str, value: &str, cause: impl Into<Message>) {
+        self.add_to_group(line, column, cause.into(), |cause| {
+            in_cell(line, excerpt(column), excerpt(value), cause)
         });
     }
 
     /// Records an invalid row whose message starts with details that differ from row to row.
     pub(crate) fn add_message(&mut self, line: usize, details: &str, cause: &str) {
-        self.add_to_group(line, "", cause, || format!("line {line}: {details} {cause}"));
+        self.add_to_group(line, "", cause.into(), |cause| {
+            in_cell(line, "", "", cause.between(&format!("{details} "), ""))
+        });
     }
 
-    fn add_to_group(&mut self, line: usize, column: &str, cause: &str, message: impl FnOnce() -> String) {
-        if let Some(group) = self.0.iter_mut().find(|group| group.cause == cause && group.column == column) {
+    fn add_to_group(
+        &mut self,
+        line: usize,
+        column: &str,
+        cause: Message,
+        place: impl FnOnce(Message) -> Message,
+    ) {
+        if let Some(group) =
+            self.0.iter_mut().find(|group| group.cause == cause.text && group.column == column)
+        {
             group.other_lines.add(|| line.to_string());
         } else if self.0.len() < CAUSES_MAX {
-            let (column, cause) = (column.to_owned(), cause.to_owned());
-            self.0.push(Group { column, cause, message: message(), other_lines: Examples::default() });
+            let (column, other_lines) = (column.to_owned(), Examples::default());
+            self.0.push(Group { column, cause: cause.text.clone(), message: place(cause), other_lines });
         }
     }
 
     /// Fails if any row is invalid.
     pub fn check(self) -> Result<(), ImportError> {
-        let describe = |Group { message, other_lines, .. }| match other_lines.count {
+        let describe = |Group { message, other_lines, .. }: Group| match other_lines.count {
             0 => message,
-            1 => format!("{message} (also line {other_lines})"),
-            _ => format!("{message} (also lines {other_lines})"),
+            count => {
+                let plural = if count == 1 { "" } else { "s" };
+                let also = format!(" (also line{plural} {other_lines})");
+                message.with("other_lines", &other_lines.to_param()).between("", &also)
+            }
         };
         if self.0.is_empty() { Ok(()) } else { Err(ImportError(self.0.into_iter().map(describe).collect())) }
     }

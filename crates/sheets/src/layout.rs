@@ -2,11 +2,14 @@
 
 mod doubts;
 
-pub(crate) use self::doubts::{Doubt, Words, is_among};
+pub(crate) use self::doubts::{Doubt, UNIT, Words, is_among};
+use tandem_state::{Message, message};
+
 use crate::errors::{Examples, excerpt};
 use crate::mapping::Mapping;
 use crate::report::{ColumnReport, Report};
 use crate::table::{Limits, Reader, Row, SAMPLE_ROWS, Table};
+use crate::{Answer, advise};
 
 /// The name in a mapping that skips a column.
 const IGNORE: &str = "ignore";
@@ -33,7 +36,7 @@ pub(crate) struct Schema<F: 'static> {
 pub(crate) type FieldSpec<F> = (F, &'static str, &'static str);
 
 impl<F: Copy + PartialEq> Schema<F> {
-    pub(crate) fn read(&self, bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<Table, String> {
+    pub(crate) fn read(&self, bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<Table, Message> {
         let fields = self.fields.iter().map(|(_, name, _)| *name);
         let names: Vec<&str> = fields.chain([IGNORE]).chain(self.options.iter().copied()).collect();
         let is_known = |name: &&str| names.contains(name) || READER_OPTIONS.contains(name);
@@ -42,7 +45,8 @@ impl<F: Copy + PartialEq> Schema<F> {
                 "cannot map a column to {}; expected one of {}",
                 excerpt(unknown),
                 names.join(", ")
-            ));
+            )
+            .into());
         }
         Reader::read(bytes, mapping, limits, &|table| {
             self.named_header(table, mapping).map_or(0, |(_, known)| known)
@@ -110,7 +114,7 @@ pub(crate) struct Layout<'a, F: 'static> {
     /// Titles, section headings and footers.
     pub(crate) remarks: Vec<Row<'a>>,
     pub(crate) roles: Vec<Role<F>>,
-    pub(crate) notes: Vec<String>,
+    pub(crate) notes: Vec<Message>,
     /// The values of fields in rows that have none.
     pub(crate) defaults: &'a [(F, String)],
     /// Whether a cell can hold a field. A header is not believed if none of its cells can.
@@ -118,7 +122,7 @@ pub(crate) struct Layout<'a, F: 'static> {
 }
 
 impl<'a, F: Copy + PartialEq> Layout<'a, F> {
-    pub(crate) fn of(table: &'a Table, schema: &'a Schema<F>, mapping: &'a Mapping) -> Result<Self, String> {
+    pub(crate) fn of(table: &'a Table, schema: &'a Schema<F>, mapping: &'a Mapping) -> Result<Self, Message> {
         Layout::checked(table, schema, mapping, |_, _| true)
     }
 
@@ -128,7 +132,7 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         schema: &'a Schema<F>,
         mapping: &'a Mapping,
         fits: fn(F, &str) -> bool,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, Message> {
         let mut layout = Layout { fits, ..Layout::as_mapped(table, schema, mapping)? };
         layout.recognize_headers()?;
         Ok(layout)
@@ -139,7 +143,7 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         table: &'a Table,
         schema: &'a Schema<F>,
         mapping: &'a Mapping,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, Message> {
         let (header_at, start) = schema.find_start(table, mapping);
         let header = header_at.and_then(|at| table.row(at));
         let mut remarks: Vec<Row<'a>> = table.rows().take(header_at.unwrap_or(start)).collect();
@@ -160,22 +164,28 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         Ok(layout)
     }
 
-    pub(crate) fn recognize_headers(&mut self) -> Result<(), String> {
+    pub(crate) fn recognize_headers(&mut self) -> Result<(), Message> {
         let fields = self.schema.fields;
         fields.iter().try_for_each(|(field, name, _)| self.recognize(*field, name))
     }
 
     /// Leaves out the rows that the mapping names by `COLUMN:TEXT`. That answers the question about the column.
-    fn skip_rows(&mut self) -> Result<(), String> {
+    fn skip_rows(&mut self) -> Result<(), Message> {
         for given in self.mapping.all(SKIP) {
             let (wanted, text) =
                 given.split_once(':').ok_or("skip must be a column and a text, as in Status:Left")?;
-            let (column, mut skipped) = (self.only(wanted)?, Examples::default());
+            let (column, mut skipped, mut lines) =
+                (self.only(wanted)?, Examples::default(), Examples::default());
             for row in self.rows.extract_if(.., |row| same_header(row.cell(column), text)) {
                 skipped.add(|| format!("line {}", row.line()));
+                lines.add(|| row.line().to_string());
             }
-            self.notes
-                .extend((skipped.count > 0).then(|| format!("rows with {text:?} are left out: {skipped}")));
+            self.notes.extend((skipped.count > 0).then(|| {
+                message!(
+                    lines_left_out(lines = lines.to_param()),
+                    "rows with {text:?} are left out: {skipped}"
+                )
+            }));
             if self.schema.recognize(self.header_of(column)).is_none() {
                 self.assign(column, Role::Skipped);
             }
@@ -184,15 +194,21 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
     }
 
     /// The one column that a mapping means.
-    pub(crate) fn only(&self, wanted: &str) -> Result<usize, String> {
+    pub(crate) fn only(&self, wanted: &str) -> Result<usize, Message> {
         match self.find(wanted).as_slice() {
-            [] => Err(format!("no column is named {:?}; {}", excerpt(wanted), self.found())),
+            [] => Err(self.with_found(message!(
+                unknown_column(label = excerpt(wanted)),
+                "no column is named {label:?}"
+            ))),
             [column] => Ok(*column),
-            _ => Err(format!("several columns are named {:?}; use a column number", excerpt(wanted))),
+            _ => Err(message!(
+                rival_columns(field = excerpt(wanted)),
+                "several columns are named {field:?}; use a column number"
+            )),
         }
     }
 
-    fn apply_mapping(&mut self) -> Result<(), String> {
+    fn apply_mapping(&mut self) -> Result<(), Message> {
         for wanted in self.mapping.all(IGNORE) {
             self.find(wanted).into_iter().for_each(|column| self.assign(column, Role::Skipped));
         }
@@ -200,7 +216,10 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
             let Some(wanted) = self.mapping.get(name) else { continue };
             let column = self.only(wanted)?;
             if matches!(self.roles.get(column), Some(Role::Read(_))) {
-                return Err(format!("the column {:?} is mapped to two fields", self.label(column)));
+                return Err(message!(
+                    column_mapped_twice(label = self.label(column)),
+                    "the column {label:?} is mapped to two fields"
+                ));
             }
             self.assign(column, Role::Read(*field));
         }
@@ -221,7 +240,7 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
     }
 
     /// Gives a field to the column whose header stands for it, unless the mapping has chosen a column.
-    fn recognize(&mut self, field: F, name: &str) -> Result<(), String> {
+    fn recognize(&mut self, field: F, name: &str) -> Result<(), Message> {
         let tier =
             |column: usize| self.schema.recognize(self.header_of(column)).filter(|(of, _)| *of == field);
         let is_belied = |column: usize| self.has_only(column, |cell| !(self.fits)(field, cell));
@@ -246,21 +265,25 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         Ok(())
     }
 
-    fn choice(&self, name: &str, first: usize, others: &[usize]) -> String {
+    fn choice(&self, name: &str, first: usize, others: &[usize]) -> Message {
         let quantifier = if others.len() == 1 { "both" } else { "all" };
         let all = || std::iter::once(&first).chain(others);
         if all().any(|column| self.find(self.header_of(*column)).len() > 1) {
             let numbered = |column: &usize| format!("{} ({:?})", column + 1, self.label(*column));
             let columns = all().map(numbered).collect::<Vec<_>>().join(" and ");
-            let example = first + 1;
-            return format!(
-                "the columns {columns} {quantifier} match {name}; choose one by its number, \
-                 as in --map {name}={example}"
+            let question =
+                message!(rival_columns(field = name), "the columns {columns} {quantifier} match {name}");
+            return advise!(
+                question,
+                "; choose one by its number, as in {}",
+                Answer::word(name, &(first + 1).to_string())
             );
         }
         let others: Vec<String> = others.iter().map(|column| format!("{:?}", self.label(*column))).collect();
         let (first, others) = (self.label(first), others.join(" and "));
-        format!("{first:?} and {others} {quantifier} match {name}; choose one, as in --map {name}={first:?}")
+        let question =
+            message!(rival_columns(field = name), "{first:?} and {others} {quantifier} match {name}");
+        advise!(question, "; choose one, as in {}", Answer::text(name, &first))
     }
 
     pub(crate) fn assign(&mut self, column: usize, role: Role<F>) {
@@ -314,22 +337,24 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
     }
 
     /// The refusal of a table that lacks a required field.
-    pub(crate) fn missing(&self, name: &str) -> String {
-        format!("cannot find the {name} column; map it with --map {name}=COLUMN; {}", self.found())
+    pub(crate) fn missing(&self, name: &str) -> Message {
+        let question = message!(missing_column(field = name), "cannot find the {name} column");
+        self.with_found(advise!(question, "; map it with {}", Answer::open(name, "COLUMN")))
     }
 
-    fn found(&self) -> String {
-        let list = |row: Row<'_>| row.cells().map(excerpt).collect::<Vec<_>>().join(", ");
-        match (self.header, self.rows.first()) {
-            (Some(header), _) => format!("found: {}", list(header)),
-            (None, Some(first)) => {
-                format!(
-                    "the file has no header, so give column numbers from 1; its first row is: {}",
-                    list(*first)
-                )
-            }
-            (None, None) => "the file has no rows".to_owned(),
-        }
+    /// Adds the headers to a question, or else the cells of the first row.
+    fn with_found(&self, question: Message) -> Message {
+        let (name, words, row) = match (self.header, self.rows.first()) {
+            (Some(header), _) => ("headers", "found", header),
+            (None, Some(first)) => (
+                "first_row",
+                "the file has no header, so give column numbers from 1; its first row is",
+                *first,
+            ),
+            (None, None) => return question.between("", "; the file has no rows"),
+        };
+        let cells: Vec<&str> = row.cells().map(excerpt).collect();
+        question.with(name, &cells).between("", &format!("; {words}: {}", cells.join(", ")))
     }
 
     pub(crate) fn report(&self) -> Report {
@@ -346,11 +371,17 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         });
         let columns =
             columns.filter(|column| !column.header.is_empty() || !column.example.is_empty()).collect();
-        let mut remarks = Examples::default();
+        let (mut remarks, mut lines) = (Examples::default(), Examples::default());
         for row in &self.remarks {
             remarks.add(|| format!("line {} ({:?})", row.line(), excerpt(&row.text())));
+            lines.add(|| format!("{} ({:?})", row.line(), excerpt(&row.text())));
         }
-        let remarks = (remarks.count > 0).then(|| format!("title and footer lines are left out: {remarks}"));
+        let remarks = (remarks.count > 0).then(|| {
+            message!(
+                lines_left_out(lines = lines.to_param()),
+                "title and footer lines are left out: {remarks}"
+            )
+        });
         Report { columns, notes: self.notes.iter().cloned().chain(remarks).collect() }
     }
 }

@@ -5,6 +5,7 @@
 //! meaning of each column, and the title and footer lines. [`rates`] and [`phones`] then interpret the cells; start
 //! reading there.
 
+mod answer;
 pub mod bank;
 pub mod carrier_cdrs;
 pub mod contacts;
@@ -19,6 +20,7 @@ pub mod rates;
 mod report;
 mod table;
 
+pub use answer::Answer;
 pub use errors::{ImportError, RowErrors};
 pub use mapping::Mapping;
 pub use report::{ColumnReport, Report};

@@ -5,9 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use tandem_state::{Message, message};
+
 use crate::errors::{ImportError, excerpt};
 use crate::mapping::Mapping;
 use crate::table::{Limits, Reader, Row, SAMPLE_ROWS, Table};
+use crate::{Answer, advise};
 
 /// A field's name in a mapping, and its headers in order of preference.
 type Field = (&'static str, &'static str);
@@ -65,7 +68,7 @@ pub struct OldCdrs {
     /// `fusionpbx`, `asterisk`, `3cx` or `other`.
     pub layout: &'static str,
     pub calls: BTreeMap<OldCall, Tally>,
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
 }
 
 /// Reads a CDR export of FusionPBX, Asterisk, FreePBX or 3CX, or any table that `mapping` explains.
@@ -85,8 +88,10 @@ pub fn read(bytes: &[u8], mapping: &Mapping) -> Result<OldCdrs, ImportError> {
     let (names, first) = header(&table, mapping).unwrap_or_default();
     let [from, to, answer, direction, domain] = FIELDS.map(|field| columns(&names, mapping, field));
     if let Some(name) = [("from", &from), ("to", &to)].iter().find(|one| one.1.is_empty()).map(|one| one.0) {
-        return Err(format!(
-            "cannot find the {name} column; map it by header or number with --map {name}=COLUMN"
+        return Err(advise!(
+            message!(missing_column(field = name), "cannot find the {name} column"),
+            "; map it by header or number with {}",
+            Answer::open(name, "COLUMN")
         )
         .into());
     }
@@ -114,11 +119,9 @@ pub fn read(bytes: &[u8], mapping: &Mapping) -> Result<OldCdrs, ImportError> {
         return Err("the file has no calls".to_owned().into());
     }
     let mut notes = table.notes.clone();
-    notes.extend(
-        answer
-            .is_empty()
-            .then(|| "no column says which calls were answered, so all count as answered".to_owned()),
-    );
+    notes.extend(answer.is_empty().then(|| {
+        message!(all_answered, "no column says which calls were answered, so all count as answered")
+    }));
     Ok(OldCdrs { layout: layout(&names), calls, notes })
 }
 

@@ -1,5 +1,6 @@
 //! Lists of people with their extensions, as offices keep them.
 
+use tandem_state::message;
 use tandem_state::names::fold;
 
 use crate::errors::ImportError;
@@ -139,11 +140,11 @@ pub fn read(bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<(Vec<Pers
         return Err(layout.missing(name).into());
     }
     if layout.rows.is_empty() {
-        return Err("the file has no rows".to_owned().into());
+        return Err(message!(no_rows, "the file has no rows").into());
     }
     layout.refuse_doubts(|column| doubt(&layout, column))?;
     if !layout.has(Field::Email) {
-        layout.notes.push("the file has no e-mail addresses, so nobody gets a login".to_owned());
+        layout.notes.push(message!(no_logins, "the file has no e-mail addresses, so nobody gets a login"));
     }
     Ok((layout.rows.iter().map(|row| person(&layout, *row)).collect(), layout.report()))
 }

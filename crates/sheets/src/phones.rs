@@ -2,11 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use tandem_state::{Message, message};
+
 use crate::errors::{ImportError, RowErrors};
 use crate::layout::{Layout, Role, Schema};
 use crate::mapping::Mapping;
 use crate::report::Report;
 use crate::table::Limits;
+use crate::{Answer, advise};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Field {
@@ -81,7 +84,7 @@ pub fn read(bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<PhoneList
     }
     check_unread_extension(&layout)?;
     if layout.rows.is_empty() {
-        return Err("the file has no rows".to_owned().into());
+        return Err(message!(no_rows, "the file has no rows").into());
     }
     let mut errors = RowErrors::default();
     let phones = phones(&layout, &mut errors);
@@ -90,7 +93,7 @@ pub fn read(bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<PhoneList
 
 /// Without a known header, selects the only column with MAC addresses. A header must mention them, because a serial
 /// number can have twelve digits too.
-fn find_mac_column(layout: &mut Layout<'_, Field>) -> Result<(), String> {
+fn find_mac_column(layout: &mut Layout<'_, Field>) -> Result<(), Message> {
     let has_macs = |column: &usize| {
         let header = layout.header_of(*column).to_lowercase();
         (header.is_empty() || header.contains("mac"))
@@ -130,7 +133,7 @@ fn holds_extensions(layout: &Layout<'_, Field>, column: usize) -> bool {
 }
 
 /// Refuses a list whose phones would lose their extensions to an unknown header.
-fn check_unread_extension(layout: &Layout<'_, Field>) -> Result<(), String> {
+fn check_unread_extension(layout: &Layout<'_, Field>) -> Result<(), Message> {
     let is_extension = |column: &usize| {
         let is_number = |cell: &str| cell.bytes().all(|byte| byte.is_ascii_digit());
         let is_named = layout.header_of(*column).to_lowercase().contains("ext");
@@ -138,8 +141,11 @@ fn check_unread_extension(layout: &Layout<'_, Field>) -> Result<(), String> {
             || (layout.header.is_none() && holds_extensions(layout, *column))
     };
     match layout.unknown().find(is_extension).map(|column| layout.label(column)) {
-        Some(label) if !layout.has(Field::Extension) => Err(format!(
-            "the column {label:?} may hold extensions; choose --map extension={label:?} or --map ignore={label:?}"
+        Some(label) if !layout.has(Field::Extension) => Err(advise!(
+            message!(unclear_column(label), "the column {label:?} may hold extensions"),
+            "; choose {} or {}",
+            Answer::text("extension", &label),
+            Answer::text("ignore", &label)
         )),
         _ => Ok(()),
     }
@@ -155,7 +161,7 @@ fn phones(layout: &Layout<'_, Field>, errors: &mut RowErrors) -> Vec<Phone> {
             Some(mac) if seen.insert(mac.clone()) => {
                 phones.push(Phone { line, mac, vendor, model, extension })
             }
-            Some(mac) => errors.add(line, &column, &mac, "is listed twice"),
+            Some(mac) => errors.add(line, &column, &mac, message!(repeated_row, "is listed twice")),
             None if written.is_empty() => errors.add(line, "", "", "the MAC address is missing"),
             None => {
                 errors.add(line, &column, written, "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc")

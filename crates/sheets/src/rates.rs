@@ -16,8 +16,8 @@ mod terms;
 mod unread;
 mod versions;
 
-use tandem_state::ClusterTime;
 use tandem_state::billing::rates::Rates;
+use tandem_state::{ClusterTime, Message};
 
 pub(crate) use self::currency::{is_hundredth, is_money};
 use crate::errors::ImportError;
@@ -70,7 +70,7 @@ pub fn read_within(
     columns::settle(&mut layout)?;
     let remarks = remarks::of(&layout, &table);
     let terms = terms::read(&layout, &remarks, target.since);
-    let questions: Vec<String> = remarks::check_other_parts(&layout, &table)
+    let questions: Vec<Message> = remarks::check_other_parts(&layout, &table)
         .chain(currency::check(&layout, &remarks, target.currency))
         .chain(identifiers::check(&layout))
         .chain(identifiers::check_grouped(&layout, &table))

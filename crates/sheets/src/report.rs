@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use tandem_state::{Message, message};
+
 use crate::errors::Examples;
 
 /// How a file was understood.
@@ -9,7 +11,7 @@ use crate::errors::Examples;
 pub struct Report {
     pub columns: Vec<ColumnReport>,
     /// Messages about omitted rows, rounded amounts and assumptions.
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
 }
 
 /// How one column was understood.
@@ -27,14 +29,21 @@ pub struct ColumnReport {
 
 /// Notes about rows, grouped by what they say.
 #[derive(Debug, Default)]
-pub(crate) struct RowNotes(BTreeMap<&'static str, Examples>);
+pub(crate) struct RowNotes(BTreeMap<String, (Message, Examples)>);
 
 impl RowNotes {
     pub(crate) fn add(&mut self, note: &'static str, example: impl FnOnce() -> String) {
-        self.0.entry(note).or_default().add(example);
+        match self.0.get_mut(note) {
+            Some((_, examples)) => examples.add(example),
+            None => self.add_message(message!(rows_noted, "{note}"), example),
+        }
     }
 
-    pub(crate) fn texts(&self) -> impl Iterator<Item = String> {
-        self.0.iter().map(|(note, examples)| format!("{note}: {examples}"))
+    pub(crate) fn add_message(&mut self, note: Message, example: impl FnOnce() -> String) {
+        self.0.entry(note.text.clone()).or_insert_with(|| (note, Examples::default())).1.add(example);
+    }
+
+    pub(crate) fn texts(&self) -> impl Iterator<Item = Message> {
+        self.0.values().filter_map(|(note, examples)| examples.after(note.clone()))
     }
 }

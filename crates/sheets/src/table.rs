@@ -10,8 +10,11 @@ use std::collections::BTreeMap;
 
 pub(crate) use self::archive::xml_files;
 pub use self::limits::Limits;
+use tandem_state::{Message, message};
+
 use crate::errors::excerpt;
 use crate::mapping::Mapping;
+use crate::{Answer, advise};
 
 /// The most bytes of a file, and of the text that it unpacks to.
 pub const BYTES_MAX: usize = 256 * 1024 * 1024;
@@ -32,7 +35,7 @@ fn larger_than(bytes_max: usize) -> String {
 }
 
 /// Decodes a text file in whichever encoding it has.
-pub(crate) fn decode_text(bytes: &[u8]) -> Result<std::borrow::Cow<'_, str>, String> {
+pub(crate) fn decode_text(bytes: &[u8]) -> Result<std::borrow::Cow<'_, str>, Message> {
     text::decode(bytes, None)
 }
 
@@ -48,7 +51,7 @@ pub(crate) struct Table {
     /// The cells of `ends` that belong to finished rows.
     finished: usize,
     /// Messages that name the sheets and files that were not read.
-    pub(crate) notes: Vec<String>,
+    pub(crate) notes: Vec<Message>,
     /// The names of the sheet and of the archive's file that were read, each after its noun.
     pub(crate) names: Vec<(&'static str, String)>,
     /// The sheets and files that were not read.
@@ -97,17 +100,19 @@ impl Table {
     }
 
     /// Sets a cell of the unfinished row. Columns must come in ascending order.
-    fn push_cell(&mut self, column: usize, text: &str) -> Result<(), String> {
+    fn push_cell(&mut self, column: usize, text: &str) -> Result<(), Message> {
         let text = text.trim();
         if text.is_empty() {
             return Ok(());
         }
         let Limits { cells, text: text_max, .. } = self.limits;
         if column >= COLUMNS_MAX || self.ends.len() >= cells {
-            return Err(format!("the table exceeds the limit of {COLUMNS_MAX} columns or {cells} cells"));
+            return Err(
+                format!("the table exceeds the limit of {COLUMNS_MAX} columns or {cells} cells").into()
+            );
         }
         if self.finished + column < self.ends.len() {
-            return Err("the file is damaged: its cells are out of order".to_owned());
+            return Err(message!(damaged_file, "the file is damaged: its cells are out of order"));
         }
         self.ends.resize(self.finished + column, self.ends.last().copied().unwrap_or(0));
         self.text.push_str(text);
@@ -117,7 +122,7 @@ impl Table {
     }
 
     /// Finishes a row, and drops it if it is empty.
-    fn finish_row(&mut self, line: usize, fields: Option<usize>) -> Result<(), String> {
+    fn finish_row(&mut self, line: usize, fields: Option<usize>) -> Result<(), Message> {
         if self.ends.len() > self.finished {
             self.rows.push(RowIndex { line, cells: self.finished..self.ends.len(), fields });
             self.finished = self.ends.len();
@@ -183,9 +188,9 @@ impl Reader<'_> {
         mapping: &Mapping,
         limits: Limits,
         fit: &dyn Fn(&Table) -> usize,
-    ) -> Result<Table, String> {
+    ) -> Result<Table, Message> {
         if bytes.len() > BYTES_MAX {
-            return Err(too_large());
+            return Err(too_large().into());
         }
         let mut reader = Reader { mapping, fit, budget: limits.unpacked, limits };
         match archive::is_zip(bytes) && !archive::is_workbook(bytes)? {
@@ -195,7 +200,7 @@ impl Reader<'_> {
     }
 
     /// Reads up to `rows_max` rows of a workbook or a text file.
-    fn read_file(&mut self, bytes: &[u8], rows_max: usize) -> Result<Table, String> {
+    fn read_file(&mut self, bytes: &[u8], rows_max: usize) -> Result<Table, Message> {
         match archive::is_zip(bytes) {
             true => self.read_workbook(bytes, rows_max),
             false => delimited::read(
@@ -220,8 +225,8 @@ impl Parts {
     fn select(
         &self,
         mapping: &Mapping,
-        mut fits: impl FnMut(&str) -> Result<bool, String>,
-    ) -> Result<&str, String> {
+        mut fits: impl FnMut(&str) -> Result<bool, Message>,
+    ) -> Result<&str, Message> {
         let mut found = Vec::new();
         for name in &self.names {
             let is_wanted = match mapping.get(self.noun) {
@@ -233,9 +238,12 @@ impl Parts {
         let (noun, all) = (self.noun, self.list_without(""));
         match found.as_slice() {
             [only] => Ok(only),
-            _ => Err(format!(
-                "cannot tell which {noun} to read; choose one with --map {noun}=NAME; found: {all}"
-            )),
+            _ => Err(advise!(
+                message!(unclear_part(found = all), "cannot tell which {noun} to read"),
+                "; choose one with {}",
+                Answer::open(noun, "NAME")
+            )
+            .between("", &format!("; found: {all}"))),
         }
     }
 
@@ -246,7 +254,7 @@ impl Parts {
         selected: &str,
         table: &mut Table,
         fit: &dyn Fn(&Table) -> usize,
-        mut sample: impl FnMut(&str) -> Result<Table, String>,
+        mut sample: impl FnMut(&str) -> Result<Table, Message>,
     ) {
         table.notes.extend(self.note(selected));
         table.names.push((self.noun, selected.to_owned()));
@@ -262,10 +270,14 @@ impl Parts {
         }
     }
 
-    fn note(&self, selected: &str) -> Option<String> {
+    fn note(&self, selected: &str) -> Option<Message> {
         let (noun, others) = (self.noun, self.list_without(selected));
-        (self.names.len() > 1)
-            .then(|| format!("only the {noun} {:?} is read, not: {others}", excerpt(selected)))
+        (self.names.len() > 1).then(|| {
+            message!(
+                one_part_read(name = excerpt(selected), others),
+                "only the {noun} {name:?} is read, not: {others}"
+            )
+        })
     }
 
     fn list_without(&self, omitted: &str) -> String {

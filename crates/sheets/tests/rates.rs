@@ -210,7 +210,7 @@ fn prices_by_origin_follow_the_callers_of_the_deck() {
         (text, "callers=1", "+31 3.00"),
     ]);
     let zones = "Origin;Code;Rate\nNon-EEA;31;3\nZone 1;31;1\n";
-    assert!(read(zones, "").unwrap().report.notes.concat().contains("+31 (line 3)"));
+    assert!(read(zones, "").unwrap().report.notes.iter().any(|note| note.contains("+31 (line 3)")));
     assert_rates(&[
         (zones, "group=Zone 1: 33 49", "+31 3.00, +31 1.00 (from +33, +49)"),
         ("Code,Rate EEA,Rate non-EEA\n31,1,3\n", "", "+31 3.00, +31 1.00 (from +262, +30, +31 and 31 more)"),
@@ -253,7 +253,9 @@ fn a_blocked_row_bars_its_prefix_and_a_deleted_one_does_not() {
 fn totals_and_notes_are_not_taken_for_rates_or_the_header() {
     let text = "Destination,Prefix,Rate\nFrance,33,0.014\nTotal Telecom,49,0.013\nTotal,82,0.027\n";
     assert_rates(&[(text, "", "+33 0.014, +49 0.013")]);
-    assert!(read(text, "").unwrap().report.notes.concat().contains("totals are left out: line 4"));
+    assert!(
+        read(text, "").unwrap().report.notes.iter().any(|note| note.contains("totals are left out: line 4"))
+    );
     let notes = "Service,Pattern,Set-up,Weekdays\nNOTE,A note,,\nNOTE,Another,,\"0,008\"\n\
         Time,12151,\"0,10\",\"0,20\"\n";
     assert_refused(&[(notes, "", "found: Service, Pattern, Set-up, Weekdays")]);
@@ -344,7 +346,7 @@ fn a_term_outside_the_table_is_applied_or_refused() {
     }
     let sheet = read(&under("Effective date: 13 February 2027"), "").unwrap();
     assert_eq!(sheet.first.since, time("2027-02-13T00:00:00Z"));
-    assert!(sheet.report.notes.concat().contains("sets since to 13 February 2027"));
+    assert!(sheet.report.notes.iter().any(|note| note.contains("sets since to 13 February 2027")));
     assert_rates(&[(
         "Billing 60/60\ncode,rate,pulse\n31,1,30/6\n32,1,\n",
         "",

@@ -64,10 +64,10 @@ pub use registrations::{
 };
 pub use tables::State;
 pub use tandem_callflow::Language;
-/// Makes the reason of a [`config::ValidationError`].
-pub use tandem_callflow::reason;
 /// Dry runs of a call flow, without a call.
 pub use tandem_callflow::simulation;
+/// Makes the reason of a [`config::ValidationError`].
+pub use tandem_callflow::{Message, Param, message, reason};
 pub use tandem_encoding::Record;
 pub use tenants::PinFailures;
 pub use trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};

@@ -24,7 +24,7 @@ impl Simulation {
     pub(in crate::calls) fn explained(&self, from: &str, to: &str) -> Vec<String> {
         let node = *self.processes.keys().next().unwrap();
         let steps = explain(&self.context(node), self.tenant_id(1), from, to).steps;
-        steps.into_iter().map(|(_, text)| text).collect()
+        steps.into_iter().map(|(_, found)| found.text).collect()
     }
 
     /// `None` unless the step places a call while no other call could ring anybody.

@@ -1,6 +1,7 @@
 // The media faults of a call's legs, each with its evidence and what to check.
 
 import { Group, Stack, Text } from "@mantine/core";
+import type { Message } from "../../api";
 import { language, t } from "../../i18n";
 import { MEDIA_FAULTS } from "../../i18n/server/mediaFaults";
 import { reword } from "../../i18n/server/reword";
@@ -8,7 +9,8 @@ import { Section, StatusBadge } from "../../kit";
 import { type Cdr, partyText } from "../display";
 import { faultLabel, faultTone } from "../faults";
 
-const inWords = (text: string) => (language !== "en" && reword(MEDIA_FAULTS, text)) || text;
+const inWords = (text: string, message?: Message) =>
+  (message && language !== "en" && reword(MEDIA_FAULTS, message)) || text;
 
 const partyOf = (cdr: Cdr, leg: string) =>
   leg === "caller"
@@ -30,10 +32,10 @@ export function Faults({ attempts }: { attempts: Cdr[] }) {
               </Text>
             </Group>
             <Text fw={500} style={{ overflowWrap: "anywhere" }}>
-              {inWords(fault.description)}
+              {inWords(fault.description, fault.messages?.[0])}
             </Text>
             <Text size="sm" c="dimmed">
-              {inWords(fault.advice)}
+              {inWords(fault.advice, fault.messages?.[1])}
             </Text>
           </Stack>
         ))}

@@ -1,4 +1,6 @@
 import { Checkbox, FileInput, NumberInput, Select, SimpleGrid, TagsInput, TextInput } from "@mantine/core";
+import type { Message } from "../../api";
+import { answersOf, withoutAdvice } from "../../i18n/server/answers";
 import { Picker, Section } from "../../kit";
 import { CHOICES, valueOf, withOption } from "../import/mapping";
 import type { Bill, Direction } from "./comparison";
@@ -155,12 +157,9 @@ const ADVICE: Record<string, string> = {
 };
 
 /** A server's message as a sentence, with the form's labels in place of command-line flags. */
-export function inWords(message: string): string {
-  const text = message
-    .replace(/^body:? /, "")
-    .replace(/(--map (dates|decimal)=\w+) or --map \2=\w+/, "$1")
-    .replace(/--map ([a-z_]+)=("(?:[^"\\]|\\.)*"|\w+)/g, (flag, name: string) =>
-      name in ADVICE ? `the setting “${ADVICE[name]}”` : flag,
-    );
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+export function inWords(message: Message): string {
+  const text = withoutAdvice(message);
+  const labels = new Set(answersOf(message).flatMap((settings) => settings.flatMap(([name]) => ADVICE[name] ?? [])));
+  const advice = [...labels].map((label) => `the setting “${label}”`).join(" or ");
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.${advice && ` Use ${advice}.`}`;
 }

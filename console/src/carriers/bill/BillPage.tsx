@@ -10,7 +10,7 @@ import { Results } from "./Results";
 
 function problemsOf(error: Error): string[] {
   if (!(error instanceof ApiError) || error.status !== 422) return [errorText(error)];
-  return (error.errors.length > 0 ? error.errors : [error.message]).map(inWords);
+  return error.messages.map(inWords);
 }
 
 /** Compares a carrier's CDR file with the trunk's calls. */

@@ -85,7 +85,7 @@ function Differences({ bill, result }: { bill: Bill; result: Comparison }) {
 }
 
 export function Results({ bill, result }: { bill: Bill; result: Comparison }) {
-  const { total, currency, columns, notes } = result;
+  const { total, currency, columns, note_messages: notes = [] } = result;
   const read = columns.flatMap(({ number, header, field }) =>
     field ? [`${FIELDS[field] ?? field}: ${header || `column ${number}`}`] : [],
   );
@@ -96,7 +96,7 @@ export function Results({ bill, result }: { bill: Bill; result: Comparison }) {
         {formatDateTime(result.since)} to {formatDateTime(result.until)}. {read.join(". ")}.
       </Text>
       {notes.map((note) => (
-        <Alert key={note} color="yellow">
+        <Alert key={note.text} color="yellow">
           {inWords(note)}
         </Alert>
       ))}

@@ -1,5 +1,6 @@
 import { Alert, Button, Checkbox, Group, Select, Stack } from "@mantine/core";
 import { CircleAlert } from "lucide-react";
+import type { Message } from "../../api";
 import { t } from "../../i18n";
 import { Section, SimpleTable } from "../../kit";
 import { FIELDS, IGNORE, type Pair, type SheetColumn, refersTo, withColumn, withPair } from "./mapping";
@@ -14,7 +15,7 @@ const OPTIONS = Object.entries({ [IGNORE]: t("Skip this column"), ...FIELDS }).m
 
 const titleOf = ({ header, number }: SheetColumn) => header || t("Column {number}", { number });
 
-function Problems({ problems, onFix }: { problems: string[]; onFix: (pairs: Pair[]) => void }) {
+function Problems({ problems, onFix }: { problems: Message[]; onFix: (pairs: Pair[]) => void }) {
   const title = t("{count, plural, one {# problem prevents} other {# problems prevent}} the import", {
     count: problems.length,
   });
@@ -22,7 +23,7 @@ function Problems({ problems, onFix }: { problems: string[]; onFix: (pairs: Pair
     <Alert color="red" icon={<CircleAlert size={18} />} title={title}>
       <Stack gap="sm">
         {problems.map((problem) => (
-          <div key={problem}>
+          <div key={problem.text}>
             {inWords(problem)}
             <Group gap="xs" mt={4}>
               {fixesOf(problem).map(({ label, pairs }) => (

@@ -79,7 +79,7 @@ function Changes({ preview, currency }: { preview: Preview; currency?: string })
 }
 
 export function PreviewStep({ preview, job, currency }: { preview: Preview; job: ImportJob; currency?: string }) {
-  const { rows, ending, dearer, later = [], notes = [], changes, unread_columns: ignored } = preview;
+  const { rows, ending, dearer, later = [], note_messages: notes = [], changes, unread_columns: ignored } = preview;
   const fallbacks = changes.filter(fallsBack).length;
   const atLeast = countChanges(preview) > changes.length ? `${t("at least")} ` : "";
   const versions = later.map(({ since, rows, changed }) =>

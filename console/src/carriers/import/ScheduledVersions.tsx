@@ -1,13 +1,13 @@
 import { Alert, Group } from "@mantine/core";
 import { TriangleAlert } from "lucide-react";
-import { api } from "../../api";
+import { type Message, api } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, formatDateTime } from "../../kit";
 import { useVersions } from "../decks/rates";
 import { scheduledVersionIn } from "./messages";
 
 /** Warns of each version of an earlier import that will replace the sheet's rates. */
-export function ScheduledVersions({ deck, notes }: { deck: string; notes: string[] }) {
+export function ScheduledVersions({ deck, notes }: { deck: string; notes: Message[] }) {
   const versions = useVersions(deck).query.data?.items;
   // The notes come from the dry run, so they still name a version after it is withdrawn.
   const isScheduled = (id: string) => versions?.some((version) => version.id === id) ?? true;

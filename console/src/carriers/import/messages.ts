@@ -1,6 +1,8 @@
-// The importer's messages advise command-line flags. This module turns that advice into buttons.
+// The importer's questions as sentences, and their answers as buttons.
 
+import type { Message } from "../../api";
 import { t } from "../../i18n";
+import { answersOf, withoutAdvice } from "../../i18n/server/answers";
 import { formatDateTime } from "../../kit";
 import { CHOICES, FIELDS, IGNORE, type Pair, type SheetColumn, TEXTS } from "./mapping";
 
@@ -10,17 +12,6 @@ export interface Fix {
   pairs: Pair[];
 }
 
-const FLAG = /--map ([a-z_]+)=("(?:[^"\\]|\\.)*"|[a-z]+\b)/g;
-/** Flags that follow each other directly belong to one fix. */
-const FLAGS = new RegExp(`${FLAG.source}(?: ${FLAG.source})*`, "g");
-const ADVICE = / \([^()]*--map[^()]*\)|; [^;]*--map.*?(?=; found: |; the file has | \(also lines? |$)/g;
-
-function unquote(value: string): string {
-  return value.startsWith('"')
-    ? value.slice(1, -1).replace(/\\(.)/g, (_, next) => (next === "n" ? "\n" : next))
-    : value;
-}
-
 function describe([name, value]: Pair): string | undefined {
   if (name === IGNORE) return t("Skip “{value}”", { value });
   if (name in FIELDS) return t("Read “{value}” as {value2}", { value, value2: FIELDS[name] });
@@ -28,21 +19,19 @@ function describe([name, value]: Pair): string | undefined {
   return CHOICES[name]?.values[value];
 }
 
-export function fixesOf(message: string): Fix[] {
-  return [...message.matchAll(FLAGS)].flatMap(([flags]) => {
-    const pairs = [...flags.matchAll(FLAG)].map(([, name = "", value = ""]): Pair => [name, unquote(value)]);
+export function fixesOf(question: Message): Fix[] {
+  return answersOf(question).flatMap((settings) => {
+    const pairs = settings.filter((setting): setting is Pair => setting[1] !== null);
     const labels = pairs.map(describe);
-    return labels.every(Boolean) ? [{ label: labels.join(". "), pairs }] : [];
+    return pairs.length === settings.length && labels.every(Boolean) ? [{ label: labels.join(". "), pairs }] : [];
   });
 }
 
 /** A message as a sentence, with the console's labels in place of flags and field names. */
-export function inWords(message: string): string {
-  const option = TEXTS[/--map ([a-z_]+)=/.exec(message)?.[1] ?? ""];
+export function inWords(message: Message): string {
+  const option = TEXTS[answersOf(message)[0]?.[0]?.[0] ?? ""];
   const label = (name: string) => (FIELDS[name] ?? TEXTS[name]?.label)?.toLowerCase() ?? name;
-  const text = message
-    .replace(/^body:? /, "")
-    .replace(ADVICE, "")
+  const text = withoutAdvice(message)
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => formatDateTime(time))
     .replace(/"([^"]*)"|\b[a-z]+_[a-z]+\b/g, (name, cell) => (cell === undefined ? label(name) : `“${cell}”`));
   const advice = option ? ` ${t("See “{label}” under “Reading options”.", { label: option.label })}` : "";
@@ -50,12 +39,14 @@ export function inWords(message: string): string {
 }
 
 /** The ID of the scheduled version that a note announces, if it announces one. */
-export const scheduledVersionIn = (note: string) => /^version (\d+) of an earlier import/.exec(note)?.[1];
+export const scheduledVersionIn = ({ code, params }: Message): string | undefined =>
+  code === "version_scheduled" ? String(params.version) : undefined;
 
-/** The columns that the error for an unknown column lists. */
-export function columnsIn(message: string): SheetColumn[] {
-  const [, kind, list] = /^no column is named .*?(found|its first row is): (.*)$/s.exec(message) ?? [];
-  return (list?.split(", ") ?? []).map((text, index) =>
-    kind === "found" ? { number: index + 1, header: text } : { number: index + 1, header: "", first_value: text },
+/** The columns that the parameters of the error for an unknown column list. */
+export function columnsIn(params: Message["params"] = {}): SheetColumn[] {
+  const { headers, first_row = [] } = params as Record<string, string[] | undefined>;
+  return (
+    headers?.map((header, index) => ({ number: index + 1, header })) ??
+    first_row.map((first_value, index) => ({ number: index + 1, header: "", first_value }))
   );
 }

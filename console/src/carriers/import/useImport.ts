@@ -1,7 +1,7 @@
 // Sends a rate sheet to the server, as a dry run or as the import itself.
 
 import { useQuery } from "@tanstack/react-query";
-import { ApiError, type Schemas, api, errorText } from "../../api";
+import { type Message, ApiError, type Schemas, api, errorText } from "../../api";
 import { verbatim } from "../../i18n";
 import { type Pair, type SheetColumn, formatPairs, withOption } from "./mapping";
 import { columnsIn } from "./messages";
@@ -34,13 +34,13 @@ async function findColumns(job: ImportJob): Promise<SheetColumn[]> {
   const options = job.pairs.filter(([name]) => ["sheet", "file", "encoding"].includes(name));
   const pairs = withOption(options, "prefix", verbatim("(no such column)"));
   const refusal: unknown = await sendSheet({ ...job, pairs, savesMapping: false }, true).catch((error) => error);
-  return refusal instanceof ApiError ? columnsIn(refusal.errors[0] ?? refusal.message) : [];
+  return refusal instanceof ApiError ? columnsIn(refusal.paramsOf("unknown_column")) : [];
 }
 
 export interface Reading {
   columns: SheetColumn[];
   /** Why the server refuses the sheet, one message for each cause. */
-  problems: string[];
+  problems: Message[];
   preview?: Preview;
 }
 
@@ -50,7 +50,7 @@ async function read(job: ImportJob): Promise<Reading> {
     return { preview, columns: preview.columns ?? [], problems: [] };
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 422) throw new Error(errorText(error), { cause: error });
-    return { columns: await findColumns(job), problems: error.errors.length > 0 ? error.errors : [error.message] };
+    return { columns: await findColumns(job), problems: error.messages };
   }
 }
 

@@ -18,7 +18,7 @@ function send(tenant: string, file: File, isPreview: boolean): Promise<Report> {
 }
 
 function Preview({ report }: { report: Report }) {
-  const { added, updated, unchanged, skipped, contacts, notes } = report;
+  const { added, updated, unchanged, skipped, contacts, note_messages: notes = [] } = report;
   const counts = Object.entries({
     new: added,
     updated,
@@ -46,8 +46,8 @@ function Preview({ report }: { report: Report }) {
         <Alert role="note" color="yellow" icon={<TriangleAlert size={18} />}>
           <List size="sm" listStyleType="none" p={0}>
             {notes.map((note) => (
-              <List.Item key={note}>
-                <ImportNote text={note} />
+              <List.Item key={note.text}>
+                <ImportNote note={note} />
               </List.Item>
             ))}
           </List>

@@ -38,8 +38,8 @@ export function Notices({ customer, account }: { customer: Customer; account?: S
         <Alert color="yellow" role="status" icon={icon} title={t("Some settings name numbers that do not exist")}>
           <List size="sm" mah={160} style={{ overflowY: "auto" }} tabIndex={0}>
             {warnings.map((warning) => (
-              <List.Item key={warning}>
-                <ServerWarning text={warning} />
+              <List.Item key={warning.text}>
+                <ServerWarning warning={warning} />
               </List.Item>
             ))}
           </List>

@@ -40,7 +40,7 @@ async function create(tenant: string, { id, role, extension }: Schemas["TokenBod
   try {
     return await api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body });
   } catch (error) {
-    const isTaken = error instanceof ApiError && error.status === 409 && error.message.includes("exists");
+    const isTaken = error instanceof ApiError && (error.code === "already_exists" || error.paramsOf("taken"));
     throw isTaken ? ApiError.alreadyInUse("id") : error;
   }
 }

@@ -6,7 +6,7 @@ import { type FormEvent, useState } from "react";
 import { api, type Schemas } from "../../api";
 import { t } from "../../i18n";
 import { ErrorAlert, StatusBadge } from "../../kit";
-import { useNames, withNames } from "../../kit/names";
+import { useNames } from "../../kit/names";
 import { kindOf } from "../model/catalogue";
 import { type Flow, own } from "../model/flow";
 import { outcomesOf } from "../model/outcomes";
@@ -28,7 +28,7 @@ const PHONES: { value: Schemas["Unanswered"] | typeof ANSWERED; label: string }[
 ];
 
 function Transcript({ visits }: { visits: Visit[] }) {
-  const [{ flow }, names] = [useEditor(), useNames()];
+  const { flow } = useEditor();
   return (
     <Timeline bulletSize={26} lineWidth={2} role="log" aria-label={t("Simulated call")}>
       {visits.map(({ step: name, lines, outcome }, index) => {
@@ -41,7 +41,7 @@ function Transcript({ visits }: { visits: Visit[] }) {
         );
         return (
           <Timeline.Item key={index} title={title} bullet={step && <KindIcon kind={kindOf(step)} size={22} />}>
-            <Text size="sm">{lines.map((line) => withNames(line, names)).join(" ")}</Text>
+            <Text size="sm">{lines.join(" ")}</Text>
           </Timeline.Item>
         );
       })}

@@ -49,7 +49,7 @@ export function useEditorState(tenant: string, opened: Draft, isReadOnly: boolea
     canRedo: history.future.length > 0,
     /** Marks the steps and fields that the server refused, until the next edit. Returns whether there are any. */
     showRefusal: (failure: unknown) => {
-      const found = failure instanceof ApiError ? locateRefusal(flow, failure.message) : [];
+      const found = failure instanceof ApiError ? locateRefusal(flow, failure) : [];
       setRefusal({ flow, problems: found });
       return found.length > 0;
     },

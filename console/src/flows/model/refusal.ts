@@ -1,6 +1,7 @@
 // Attaches the server's refusal of a flow to the steps and fields that caused it.
 
-import { wordingOf } from "../../api/error";
+import { type ApiError, settingIn, wordingOf } from "../../api/error";
+import type { Message } from "../../api/types";
 import { t } from "../../i18n";
 import { fieldsOf, valuesOf } from "./catalogue";
 import { type Flow, own } from "./flow";
@@ -9,7 +10,7 @@ import type { FlowProblem } from "./problems";
 
 /** For the server's name of a resource: the console's name, and the fields that refer to one. */
 const RESOURCES: Record<string, { noun: string; types: Field["type"][] }> = {
-  prompt: { noun: t("greeting"), types: ["greeting", "speech"] },
+  object: { noun: t("greeting"), types: ["greeting", "speech"] },
   extension: { noun: t("extension"), types: ["extension", "extensions", "mailbox"] },
   queue: { noun: t("queue"), types: ["queue"] },
   "ring group": { noun: t("ring group"), types: ["ringGroup"] },
@@ -23,9 +24,8 @@ export function sentence(words: string): string {
   return words.charAt(0).toUpperCase() + words.slice(1) + (/[.!?]$/.test(words) ? "" : ".");
 }
 
-/** "no extension acme/101, which flow acme/desk names" */
-function missingResource(flow: Flow, detail: string): FlowProblem[] {
-  const [, kind = "", key = ""] = /^no ([\w ]+) [^/\s]+\/(\S+), which/.exec(detail) ?? [];
+function missingResource(flow: Flow, error: ApiError): FlowProblem[] {
+  const { kind = "", name: key = "" } = (error.paramsOf("no_resource") ?? {}) as Record<string, string>;
   const resource = own(RESOURCES, kind);
   if (!resource) return [];
   const message = t("The {noun} “{key}” does not exist.", { noun: resource.noun, key });
@@ -36,27 +36,27 @@ function missingResource(flow: Flow, detail: string): FlowProblem[] {
   });
 }
 
-/** "form a loop that takes no time: a -> b -> a" */
-function busyLoop(detail: string): FlowProblem[] {
-  const names = /takes no time: (.+)$/.exec(detail)?.[1]?.split(" -> ") ?? [];
+function busyLoop(error: ApiError): FlowProblem[] {
+  const names = (error.paramsOf("busy_loop")?.steps as string[] | undefined) ?? [];
   const message = t("The loop {names} can repeat without a pause. Add a greeting or music to it.", {
     names: names.join(" → "),
   });
   return [...new Set(names)].map((step) => ({ step, message }));
 }
 
-/** "greet: `tries` must be 1 to 10" */
-function invalidStep(flow: Flow, detail: string): FlowProblem[] {
-  const [, name = "", reason = ""] = /^([\w-]+): (.+)$/.exec(detail) ?? [];
+function invalidStep(flow: Flow, refusal: Message): FlowProblem[] {
+  const name = String(refusal.params.step ?? "");
+  const reason = refusal.text.replace(`${name}: `, "");
   const step = own(flow.steps, name);
   if (!step) return [];
   const field = (key?: string) => fieldsOf(step).find((field) => field.key === key);
   const message =
-    wordingOf(reason) ?? sentence(reason.replace(/`(\w+)`/g, (_, key: string) => `“${field(key)?.label ?? key}”`));
-  return [{ step: name, field: field(/`(\w+)`/.exec(reason)?.[1])?.key, message }];
+    wordingOf(refusal) ?? sentence(reason.replace(/`(\w+)`/g, (_, key: string) => `“${field(key)?.label ?? key}”`));
+  return [{ step: name, field: field(settingIn(refusal))?.key, message }];
 }
 
 /** Returns no problem for a failure that is not about a step, such as a lost connection. */
-export function locateRefusal(flow: Flow, detail: string): FlowProblem[] {
-  return [...missingResource(flow, detail), ...busyLoop(detail), ...invalidStep(flow, detail)];
+export function locateRefusal(flow: Flow, error: ApiError): FlowProblem[] {
+  const invalid = error.messages.flatMap((refusal) => invalidStep(flow, refusal));
+  return [...missingResource(flow, error), ...busyLoop(error), ...invalid];
 }

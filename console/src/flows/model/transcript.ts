@@ -1,6 +1,6 @@
 // Turns the server's transcript of a simulated call into visits to steps, and the path through the graph.
 
-import type { Schemas } from "../../api";
+import type { Message, Schemas } from "../../api";
 import { t } from "../../i18n";
 import { type Flow, own } from "./flow";
 import { outcomeLabel, outcomesOf } from "./outcomes";
@@ -15,19 +15,23 @@ export interface Visit {
   followed?: string;
 }
 
+/** The outcome, if the finding is the end of a step, and whether the call ends with it. */
+export const endingOf = ({ code, params }: Message): [outcome?: string, endsCall?: boolean] =>
+  code === "step_ends" || code === "call_ends" ? [String(params.outcome), code === "call_ends"] : [];
+
 export function visitsOf(
   flow: Flow,
   transcript: Schemas["StepView"][],
-  word: (found: string) => string | undefined,
+  word: (found: Message) => string | undefined,
 ): Visit[] {
   const visits: Visit[] = [];
-  for (const { step: name, found } of transcript) {
+  for (const { step: name, message } of transcript) {
     let visit = visits.at(-1);
     if (!visit || visit.step !== name || visit.outcome) visits.push((visit = { step: name, lines: [] }));
     const step = own(flow.steps, name);
-    const [, outcome, end] = /^ends with ([^\s,]+)(, and the call ends)?$/.exec(found) ?? [];
+    const [outcome, end] = endingOf(message);
     if (!outcome || !step) {
-      visit.lines.push(word(found) ?? sentence(found));
+      visit.lines.push(word(message) ?? sentence(message.text));
       continue;
     }
     if (!step.hangup) visit.outcome = outcomeLabel(step, outcome);

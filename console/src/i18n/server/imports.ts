@@ -1,47 +1,47 @@
 import { t } from "..";
-import type { Wordings } from "./reword";
+import { type Wordings, quoted, valueText } from "./reword";
 
 /** The notes and faults of an import of people, phones or contacts. */
-export const IMPORT_NOTES: Wordings = [
-  [/^does not join (.+), which/, t("Does not join $1, which does not exist.")],
-  [/^joins the (?:ring group|queue) (.+)/, t("Joins $1.")],
-  [/is also in an earlier row|is listed twice/, t("This is also in an earlier row.")],
-  [/number of a shared mailbox/, t("This is the number of a shared mailbox.")],
-  [/^belongs to (?:the \w+ of extension |a )?(.+)/, t("This belongs to $1.")],
-  [/mobile number that is not valid/, t("The mobile number is not valid, and is left out.")],
-  [/has no e-mail address, and/, t("Has no e-mail address, and gets no login.")],
-  [/model but no MAC/, t("Has no MAC address, and gets no desk phone.")],
-  [/^gets the calls to (\S+) in place of .*?(\S+)$/, t("Gets the calls to $1 in place of $2.")],
-  [
-    /too many (?:invitations|tokens and)|relay was too slow/,
-    t("Too many invitations at once. Invite this person later."),
-  ],
-  [/file has no rows/, t("The file has no rows.")],
-  [/file is damaged/, t("The file is damaged.")],
-  [/file has no e-mail addresses/, t("The file has no e-mail addresses, so nobody gets a login.")],
-  [/file has no contact/, t("The file has no contact with a name and a phone number.")],
-  [/without a name or a company are skipped: (.+)/, t("Skipped for lack of a name or a company: $1")],
-  [/without a phone number are skipped: (.+)/, t("Skipped for lack of a phone number: $1")],
-  [/(?:cannot be dialled|e-mail addresses) are left out: (.+)/, t("Left out as not valid: $1")],
-  [/extension after a number is left out: (.+)/, t("The extension after the number is left out: $1")],
-  [/first ten numbers.*?: (.+)/, t("Only the first ten numbers are kept: $1")],
-  [/^only the \w+ (".*") is read, not: (.+)/, t("Only $1 is read, not: $2")],
-  [/^cannot tell which \w+ to read.*found: (.+)/, t("Keep only one of these in the file: $1")],
-  [
-    /^the column ("[^"]*") may hold/,
-    t("The meaning of the column $1 is unclear. Assign it, or remove it from the file."),
-  ],
-  [
-    /^the column ("[^"]*") is not read.*\(line (\d+): (".*?")\)/,
-    t("The column $1 is not read, but may matter (line $2: $3). Assign it, or remove it or such rows from the file."),
-  ],
-  [/^cannot find the (\w+) column/, t("No column for “$1” was found. Enter its name under “Column names”.")],
-  [
-    /match (\w+); choose one|^several columns are named (".*")/,
-    t("Several columns match $1. Choose one by its number."),
-  ],
-  [/^no column is named ("[^"]*")/, t("No column is named $1.")],
-  [/^the column (".*") is mapped to two/, t("The column $1 is assigned twice.")],
-  [/^(?:rows with .*|title and footer lines) are left out: (.+)/, t("These lines are left out: $1")],
-  [/is a spreadsheet's error/, t("The cell holds an error. Correct it.")],
-];
+export const IMPORT_NOTES = {
+  not_joined: ({ name }) => t("Does not join {name}, which does not exist.", { name }),
+  joins: ({ name }) => t("Joins {name}.", { name }),
+  repeated_row: () => t("This is also in an earlier row."),
+  is_shared_mailbox: () => t("This is the number of a shared mailbox."),
+  belongs_to: ({ owner }) => t("This belongs to {owner}.", { owner }),
+  mobile_left_out: () => t("The mobile number is not valid, and is left out."),
+  no_login: () => t("Has no e-mail address, and gets no login."),
+  no_desk_phone: () => t("Has no MAC address, and gets no desk phone."),
+  takes_did: ({ number, former }) => t("Gets the calls to {number} in place of {former}.", { number, former }),
+  too_many_invitations: () => t("Too many invitations at once. Invite this person later."),
+  no_rows: () => t("The file has no rows."),
+  damaged_file: () => t("The file is damaged."),
+  no_logins: () => t("The file has no e-mail addresses, so nobody gets a login."),
+  no_contacts: () => t("The file has no contact with a name and a phone number."),
+  nameless_skipped: (_, params) =>
+    t("Skipped for lack of a name or a company: {examples}", { examples: valueText(params.examples) }),
+  numberless_skipped: (_, params) =>
+    t("Skipped for lack of a phone number: {examples}", { examples: valueText(params.examples) }),
+  invalid_left_out: (_, params) => t("Left out as not valid: {examples}", { examples: valueText(params.examples) }),
+  extensions_left_out: (_, params) =>
+    t("The extension after the number is left out: {examples}", { examples: valueText(params.examples) }),
+  surplus_numbers: (_, params) =>
+    t("Only the first ten numbers are kept: {examples}", { examples: valueText(params.examples) }),
+  one_part_read: ({ name, others }) => t("Only {name} is read, not: {others}", { name: quoted(name), others }),
+  unclear_part: ({ found }) => t("Keep only one of these in the file: {found}", { found }),
+  unclear_column: ({ label }) =>
+    t("The meaning of the column {label} is unclear. Assign it, or remove it from the file.", { label }),
+  unread_column: ({ label, at_line, value }) =>
+    t(
+      "The column {label} is not read, but may matter (line {at_line}: {value}). Assign it, or remove it" +
+        " or such rows from the file.",
+      { label, at_line, value },
+    ),
+  missing_column: ({ field }) =>
+    t("No column for “{field}” was found. Enter its name under “Column names”.", { field }),
+  rival_columns: ({ field }) => t("Several columns match {field}. Choose one by its number.", { field }),
+  unknown_column: ({ label }) => t("No column is named {label}.", { label }),
+  column_mapped_twice: ({ label }) => t("The column {label} is assigned twice.", { label }),
+  lines_left_out: ({ lines }) => t("These lines are left out: {lines}", { lines }),
+  error_cell: () => t("The cell holds an error. Correct it."),
+  needs_default: () => t("This value is missing or invalid. Choose a default above."),
+} satisfies Wordings;

@@ -1,60 +1,57 @@
 import { t } from "..";
 import type { Wordings } from "./reword";
 
+/** An address is empty if it is hidden or erased. */
+const aside = (address: string): string => address && ` (${address})`;
+const withSign = (percent: string): string => `${percent}%`;
+
 /** The evidence of a media fault, and the advice for it. The page names the party. */
-export const MEDIA_FAULTS: Wordings = [
-  [/SIP ALG seems/, t("A SIP ALG seems to have rewritten this party's SDP.")],
-  [
-    /names a private address(.*?), but.*network(.*?)\. No RTP.* (\d+) s/,
-    t("The SDP names a private address$1, but SIP comes from another network$2. No RTP arrived in $3 s."),
-  ],
-  [/[Nn]o RTP arrived from .* in (\d+) s/, t("No RTP arrived in $1 s.")],
-  [/stopped (\d+) s before/, t("RTP stopped $1 s before the end.")],
-  [/none of the last (\d+) packets/, t("This party received none of the last $1 packets.")],
-  [/one source address(.*) to another(.*)\./, t("RTP moved from one address$1 to another$2.")],
-  [
-    /came from a host(.*) that neither.* first (\S+) s/,
-    t("RTP came from an unannounced host$1, so the first $2 s were lost."),
-  ],
-  [/(\S+) of the packets .*\((\d+) of (\d+)\)/, t("$1 of the packets were lost ($2 of $3).")],
-  [/(\d+) ms of jitter.* (\d+%)/, t("The jitter was $1 ms during $2 of the call.")],
-  [/ran (.+) (?:fast|slow) over (\d+) s/, t("The RTP clock was off by $1 over $2 s.")],
-  [
-    /payload type (.+), but the SDP allows only (.+)\./,
-    t("This party sent payload type $1, but the SDP allows only $2."),
-  ],
-  [/the offered codecs \((.+)\)/, t("This party took none of the offered codecs ($1).")],
-  [/offered (?:only|SRTP only with) (.+), which/, t("This party offered only $1, which is not supported.")],
-  [/failed SRTP authentication/, t("All packets failed SRTP authentication.")],
-  [/the offer of SRTP/, t("This party did not accept SRTP.")],
-  [/rejected plain RTP/, t("This party requires SRTP.")],
-  [
-    /report the call to the carrier|carrier's media gateways/,
-    t("The fault is on the carrier's side. Report the call to your provider."),
-  ],
-  [/one public address for SIP/, t("Make the router use one public address for SIP and RTP, or enable SRTP.")],
-  [/symmetric RTP/, t("Enable symmetric RTP or STUN on the phone, and let UDP through the firewall.")],
-  [/lets UDP out/, t("Check that the phone was not muted, and that the firewall lets UDP out.")],
-  [
-    /lets UDP replies in/,
+export const MEDIA_FAULTS = {
+  sip_alg: () => t("A SIP ALG seems to have rewritten this party's SDP."),
+  private_sdp_address: ({ address, other, seconds }) =>
+    t(
+      "The SDP names a private address{address}, but SIP comes from another network{other}. No RTP arrived" +
+        " in {seconds} s.",
+      { address: aside(address), other: aside(other), seconds },
+    ),
+  no_rtp: ({ seconds }) => t("No RTP arrived in {seconds} s.", { seconds }),
+  rtp_stopped: ({ seconds }) => t("RTP stopped {seconds} s before the end.", { seconds }),
+  rtp_not_received: ({ packets }) => t("This party received none of the last {packets} packets.", { packets }),
+  nat_rebinding: ({ address, other }) =>
+    t("RTP moved from one address{address} to another{other}.", { address: aside(address), other: aside(other) }),
+  unsignalled_rtp_source: ({ address, seconds }) =>
+    t("RTP came from an unannounced host{address}, so the first {seconds} s were lost.", {
+      address: aside(address),
+      seconds,
+    }),
+  packet_loss: ({ percent, lost, total }) =>
+    t("{percent} of the packets were lost ({lost} of {total}).", { percent: withSign(percent), lost, total }),
+  jitter: ({ milliseconds, percent }) =>
+    t("The jitter was {milliseconds} ms during {percent} of the call.", { milliseconds, percent: withSign(percent) }),
+  clock_drift: ({ percent, seconds }) =>
+    t("The RTP clock was off by {percent} over {seconds} s.", { percent: withSign(percent), seconds }),
+  wrong_payload_type: ({ sent, allowed }) =>
+    t("This party sent payload type {sent}, but the SDP allows only {allowed}.", { sent, allowed }),
+  codecs_refused: ({ codecs }) => t("This party took none of the offered codecs ({codecs}).", { codecs }),
+  offer_unsupported: ({ offered }) => t("This party offered only {offered}, which is not supported.", { offered }),
+  srtp_authentication: () => t("All packets failed SRTP authentication."),
+  srtp_refused: () => t("This party did not accept SRTP."),
+  srtp_required: () => t("This party requires SRTP."),
+  report_to_carrier: () => t("The fault is on the carrier's side. Report the call to your provider."),
+  use_one_address: () => t("Make the router use one public address for SIP and RTP, or enable SRTP."),
+  enable_symmetric_rtp: () => t("Enable symmetric RTP or STUN on the phone, and let UDP through the firewall."),
+  check_udp_out: () => t("Check that the phone was not muted, and that the firewall lets UDP out."),
+  check_udp_in: () =>
     t("Check that the firewall lets UDP replies in, and that the phone sends and receives on one port."),
-  ],
-  [
-    /lost its network or power/,
-    t("Check whether the phone lost its network or power, or a firewall closed the UDP session."),
-  ],
-  [/^Disable the SIP ALG/, t("Disable the router's SIP ALG, or connect the phone by TLS.")],
-  [
-    /short UDP timeout/,
+  check_power: () => t("Check whether the phone lost its network or power, or a firewall closed the UDP session."),
+  disable_sip_alg: () => t("Disable the router's SIP ALG, or connect the phone by TLS."),
+  check_router: () =>
     t("Check the router for a short UDP timeout, a full connection table, a restart or a change of uplink."),
-  ],
-  [
-    /Wi-Fi or cable/,
+  check_line: () =>
     t("Check the phone's Wi-Fi or cable, and whether the line is saturated. Give RTP priority on the router."),
-  ],
-  [/hears clicks/, t("Check the headset's sample rate, the phone's firmware, and the clock of a virtual machine.")],
-  [/only the negotiated codecs/, t("Enable only the negotiated codecs on the device, or update its firmware.")],
-  [/^Enable G\.711/, t("Enable G.711, G.722 or Opus on the device, and check whether it requires SRTP.")],
-  [/^Enable SRTP|its SRTP setting/, t("Give the device and its extension the same SRTP setting.")],
-  [/SDES with the suite (\S+)/, t("Select SDES with the suite $1 on the device.")],
-];
+  check_clock: () => t("Check the headset's sample rate, the phone's firmware, and the clock of a virtual machine."),
+  limit_codecs: () => t("Enable only the negotiated codecs on the device, or update its firmware."),
+  enable_codecs: () => t("Enable G.711, G.722 or Opus on the device, and check whether it requires SRTP."),
+  match_srtp: () => t("Give the device and its extension the same SRTP setting."),
+  select_suite: ({ suite }) => t("Select SDES with the suite {suite} on the device.", { suite }),
+} satisfies Wordings;

@@ -1,15 +1,17 @@
 // Words the server's refusals, warnings and import notes. Import it on demand: no first page has room for it.
 
-import { language, t, verbatim } from "..";
-import { errorText } from "../../api/error";
+import { language, t } from "..";
+import { errorText, settingIn } from "../../api/error";
+import type { Message } from "../../api/types";
 import { COMMON_TITLES, TITLES } from "../../changes/titles";
 import { kindText } from "../../changes/wording";
 import { formatMac } from "../../kit/format";
 import type { Names } from "../../kit/names";
+import { answersOf, withoutAdvice } from "./answers";
 import { FORMS } from "./forms";
 import { IMPORT_NOTES } from "./imports";
 import { REFUSALS } from "./refusals";
-import { reword } from "./reword";
+import { namingBy, quoted, reword, valueText } from "./reword";
 import { WARNINGS } from "./warnings";
 
 const labelled = (...parts: (string | undefined)[]) => parts.filter(Boolean).join(": ");
@@ -22,10 +24,9 @@ export function fieldTitle(path = "", kind = ""): string {
 }
 
 /** In English, the server's sentence says more than a general form does. */
-export function refusalWording(detail: string): string | undefined {
-  const [, item, rest = detail] = /^(\S+): (.+)$/s.exec(detail) ?? [];
-  const text = reword(REFUSALS, rest) ?? (language === "en" ? undefined : reword(FORMS, rest));
-  return text && labelled(item, fieldTitle(/^(?:has an? )?`(\w+)`/.exec(rest)?.[1]), text);
+export function refusalWording(message: Message): string | undefined {
+  const text = reword(REFUSALS, message) ?? (language === "en" ? undefined : reword(FORMS, message));
+  return text && labelled(valueText(message.params.item), fieldTitle(settingIn(message)), text);
 }
 
 const COLUMNS: Record<string, string> = {
@@ -34,47 +35,34 @@ const COLUMNS: Record<string, string> = {
   location: t("Location"),
   model: t("Model"),
   vendor: t("Vendor"),
-  DID: t("Direct number"),
-  [verbatim("e-mail address")]: t("E-mail address"),
-  [verbatim("MAC address")]: t("MAC address"),
+  did: t("Direct number"),
+  email: t("E-mail address"),
+  mac: t("MAC address"),
 };
-const LINE = /^line (\d+)(?:, column ([^:]+))?: (.*?)(?: \(also lines? (.+)\))?$/s;
-const CELL =
-  /^(?:the (extension(?! after)|name|location|model|vendor|DID|\S+ address) )?("[^"]*" )?(?:is refused: )?(.*)$/s;
 
-/** A note or a fault of an import, such as `line 3: the extension "301" is also in an earlier row`. */
-export function noteText(note: string): string {
-  const [, line, column, fault = note, others] = LINE.exec(note) ?? [];
-  const [, noun = "", value, why = fault] = CELL.exec(fault) ?? [];
-  const text = language !== "en" && (reword(IMPORT_NOTES, why) ?? refusalWording(why));
-  if (!text) return errorText(note);
-  const place = line && t("Line {line}|file", { line: others ? `${line}, ${others}` : line });
-  const cell = `${COLUMNS[noun] ?? column ?? ""} ${value ?? ""}`.trim();
-  return labelled(place, cell, text)
-    .replace(/ and (\d+) more/, " (+$1)")
-    .replace(/\bline (?=\d)/g, "");
+/** The English text. Its advice names command-line flags, so the page's section for `fields` or options stands in. */
+function englishNote(note: Message, fields: object): string {
+  const names = answersOf(note).flatMap((settings) => settings.map(([name]) => name));
+  const section = names.some((name) => name in fields) ? t("Column names") : t("Reading options");
+  return errorText(withoutAdvice(note)) + (names.length > 0 ? ` ${t("See “{section}”.", { section })}` : "");
 }
 
-/** A warning such as "extension acme/101: forward.busy names 109, which does not exist". */
-export function warningText(warning: string, names: Names): string {
-  const named = warning
-    .replace(/(?<=names )([a-z ]+) (?:\S+\/)?(\S+)(?=, which this)/, (_, noun: string, key: string) =>
-      names(noun.replace(" ", "_"), key),
-    )
-    .replace(/(?<=locations |locations \S+ and )\S+/g, (key) => names("location", key));
-  const text = reword(WARNINGS, named);
-  if (!text) return errorText(warning);
-  const [, noun = "tenant", key] = /^(?!tenant )([a-z ]+) (?:[\w-]+\/)?([^\s:]+)(?::| \S+ names) /.exec(warning) ?? [];
+/** A note or a fault of an import, after its line and its cell. `fields` are those whose columns the page can name. */
+export function noteText(note: Message, fields: object = {}): string {
+  const isWorded = language !== "en" || note.code === "needs_default";
+  const text = isWorded && (reword(IMPORT_NOTES, note) ?? reword(WARNINGS, note) ?? refusalWording(note));
+  if (!text) return englishNote(note, fields);
+  const { line, other_lines, column, setting, cell } = note.params;
+  const place = line ? t("Line {line}|file", { line: valueText([line, other_lines].filter(Boolean)) }) : undefined;
+  return labelled(place, `${COLUMNS[String(setting)] ?? valueText(column)} ${cell ? quoted(cell) : ""}`.trim(), text);
+}
+
+/** A warning, after the resource and the setting that it is about. */
+export function warningText(warning: Message, names: Names): string {
+  const text = reword(WARNINGS, warning, namingBy(names)) ?? reword(FORMS, warning);
+  if (!text) return errorText(warning.text);
+  const { noun = "tenant", key, setting = "" } = warning.params as Record<string, string | undefined>;
   const kind = noun.replaceAll(" ", "_");
   const item = key && `${kindText(kind)} ${kind === "device" ? formatMac(key) : names(kind, key)}`;
-  return errorText(labelled(item, fieldTitle(/(\S+) names \S.*, which/.exec(warning)?.[1], kind), text));
+  return errorText(labelled(item, fieldTitle(setting, kind), text));
 }
-
-/** `fetch` joins a response's warnings with commas, which they contain too. So each is found by how it begins. */
-const NEXT_WARNING = /, (?=[a-z ]+ [\w-]+\/\S+ |(?:tenant|device|number|issuer|user) \S+ |for a new account|\d+ more;)/;
-
-export const warningsText = (header: string, names: Names) =>
-  header
-    .split(NEXT_WARNING)
-    .map((warning) => warningText(warning, names))
-    .join(" ");

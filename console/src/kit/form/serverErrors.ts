@@ -16,14 +16,14 @@ function byName(field: string, names: string[]): string | undefined {
   );
 }
 
-/** Errors of parsing and of missing references name no field, but quote the value. */
-function byValue(message: string, names: string[], values: unknown): string | undefined {
-  const text = (/"([^"]+)"/.exec(message) ?? /^no .*?([^ /]+), which /.exec(message))?.[1];
+/** A missing reference names no field. Nor does the JSON parser, which quotes the value. */
+function byValue(error: ApiError, names: string[], values: unknown): string | undefined {
+  const text = /"([^"]+)"/.exec(error.message)?.[1] ?? String(error.paramsOf("no_resource")?.name ?? "");
   const matches = text ? names.filter((name) => holds(getPath(values, name), text)) : [];
   return matches.length === 1 ? matches[0] : undefined;
 }
 
 export function fieldOfError(error: unknown, names: string[], values: unknown): string | undefined {
   if (!(error instanceof ApiError)) return undefined;
-  return (error.field ? byName(error.field, names) : undefined) ?? byValue(error.message, names, values);
+  return (error.field ? byName(error.field, names) : undefined) ?? byValue(error, names, values);
 }

@@ -67,14 +67,14 @@ const SHOWN_WARNINGS = 10;
 /** Forwards and transfers whose number does not exist. */
 function Warnings() {
   // The server also warns of each speed dial key, because it is not an extension.
-  const warnings = useReferenceWarnings().filter((warning) => !warning.startsWith("device "));
+  const warnings = useReferenceWarnings().filter(({ params }) => params.noun !== "device");
   if (warnings.length === 0) return null;
   return (
     <Alert color="yellow" role="status" title={t("Some settings name a number that does not exist")}>
       <List size="sm">
         {warnings.slice(0, SHOWN_WARNINGS).map((warning) => (
-          <List.Item key={warning}>
-            <ServerWarning text={warning} />
+          <List.Item key={warning.text}>
+            <ServerWarning warning={warning} />
           </List.Item>
         ))}
         {warnings.length > SHOWN_WARNINGS && (

@@ -3,14 +3,14 @@
 import { Alert, FileInput, List } from "@mantine/core";
 import { Upload } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { ApiError, type Schemas, api, useTenant } from "../../api";
+import { type Message, ApiError, type Schemas, api, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ImportNote } from "../../i18n/ServerText";
 import { Form, LinkButton, Page, Section, SwitchField, tenantPath, useField, useForm, useNavigate } from "../../kit";
 import { Quote } from "../../shop/Quote";
 import { ReadingHelp, TABLE_FILES } from "../phones/ImportPage";
 import { ColumnMapping } from "../phones/ImportPreview";
-import { type ImportOptions, mapping, withoutFlags } from "../phones/importing";
+import { type ImportOptions, mapping } from "../phones/importing";
 import { PeopleTable } from "./PeopleTable";
 
 type Report = Schemas["PeopleImportView"];
@@ -58,13 +58,13 @@ function ListFile({ onChange }: { onChange: (file: File | null) => void }): Reac
   );
 }
 
-function Faults({ faults }: { faults: string[] }): ReactNode {
+function Faults({ faults }: { faults: Message[] }): ReactNode {
   return (
     <Alert color="red" title={t("Nothing was imported. Correct the file, and choose it again.")}>
       <List size="sm">
         {faults.map((fault) => (
-          <List.Item key={fault}>
-            <ImportNote text={withoutFlags(fault, FIELDS)} />
+          <List.Item key={fault.text}>
+            <ImportNote note={fault} fields={FIELDS} />
           </List.Item>
         ))}
       </List>
@@ -76,7 +76,7 @@ function ImportForm({ onImported }: { onImported: (report: Report) => void }): R
   const [tenant, navigate] = [useTenant(), useNavigate()];
   const [kept, keep] = useState<Values>({ welcomes: true });
   const [preview, setPreview] = useState<{ map: string; report: Report }>();
-  const [faults, setFaults] = useState<string[]>();
+  const [faults, setFaults] = useState<Message[]>();
   const [hasFailed, setFailed] = useState(false);
   // Only a file and a mapping that were previewed are imported.
   const previewOf = (values: Values) => (preview?.map === mapping(values) ? preview.report : undefined);
@@ -88,7 +88,7 @@ function ImportForm({ onImported }: { onImported: (report: Report) => void }): R
       else setPreview({ map: mapping(values), report: await send(tenant, values, true) });
     } catch (error) {
       if (!(error instanceof ApiError) || error.field !== "body") throw error;
-      setFaults(error.errors.length > 0 ? error.errors : [error.message]);
+      setFaults(error.messages);
       setFailed(true);
     }
   };
@@ -137,11 +137,7 @@ function ImportForm({ onImported }: { onImported: (report: Report) => void }): R
 export default function ImportPeople(): ReactNode {
   const list = tenantPath(useTenant(), "extensions");
   const [imported, setImported] = useState<Report>();
-  const done = (
-    <LinkButton href={list}>
-      {t("Done")}
-    </LinkButton>
-  );
+  const done = <LinkButton href={list}>{t("Done")}</LinkButton>;
   return (
     <Page
       title={t("Import people")}

@@ -22,7 +22,15 @@ function DeskPhone({ person: { mac, phone } }: { person: Person }): ReactNode {
 }
 
 function Status({ person }: { person: Person }): ReactNode {
-  const { name, new_extension, notes, mailed, mail_error, retrying, link } = person;
+  const {
+    name,
+    new_extension,
+    note_messages: notes = [],
+    mailed,
+    mail_error_message: mail_error,
+    retrying,
+    link,
+  } = person;
   return (
     <>
       {!new_extension && <StatusBadge tone="info">{t("Existing extension")}</StatusBadge>}
@@ -30,8 +38,8 @@ function Status({ person }: { person: Person }): ReactNode {
       {mail_error && <StatusBadge tone="warning">{t("No e-mail was sent")}</StatusBadge>}
       {retrying && <StatusBadge tone="info">{t("Tandem is trying again")}</StatusBadge>}
       {[...notes, ...(mail_error ? [mail_error] : [])].map((note) => (
-        <Text key={note} size="xs" c="dimmed">
-          <ImportNote text={note} />
+        <Text key={note.text} size="xs" c="dimmed">
+          <ImportNote note={note} />
         </Text>
       ))}
       {link && <CopyButton value={link} label={t("Copy the invitation link of {name}", { name })} />}
@@ -40,14 +48,15 @@ function Status({ person }: { person: Person }): ReactNode {
 }
 
 /** The people of an import, before or after it. */
-export function PeopleTable({ report: { people, notes } }: { report: Schemas["PeopleImportView"] }): ReactNode {
+export function PeopleTable({ report }: { report: Schemas["PeopleImportView"] }): ReactNode {
+  const { people, note_messages: notes = [] } = report;
   return (
     <>
       {notes.length > 0 && (
         <List size="sm">
           {notes.map((note) => (
-            <List.Item key={note}>
-              <ImportNote text={note} />
+            <List.Item key={note.text}>
+              <ImportNote note={note} />
             </List.Item>
           ))}
         </List>

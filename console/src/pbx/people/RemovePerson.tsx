@@ -12,7 +12,7 @@ import { useExtensionLabel } from "../useExtensionLabel";
 
 const REMOVE = "/v1/tenants/{tenant}/people/{number}/remove";
 
-function Effects({ resources, warnings }: Schemas["RemovalView"]) {
+function Effects({ resources, warning_messages: warnings = [] }: Schemas["RemovalView"]) {
   const names = useNames();
   return (
     <>
@@ -27,8 +27,8 @@ function Effects({ resources, warnings }: Schemas["RemovalView"]) {
         ]}
       />
       {warnings.map((warning) => (
-        <Alert key={warning} color="yellow" p="xs">
-          <ServerWarning text={warning} />
+        <Alert key={warning.text} color="yellow" p="xs">
+          <ServerWarning warning={warning} />
         </Alert>
       ))}
     </>

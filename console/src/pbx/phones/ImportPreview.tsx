@@ -4,7 +4,7 @@ import { t } from "../../i18n";
 import { ImportNote } from "../../i18n/ServerText";
 import { Section, SimpleTable, formatMac } from "../../kit";
 import { toOptions } from "../fields";
-import { FIELDS, IGNORE, type Report, withoutFlags } from "./importing";
+import { FIELDS, IGNORE, type Report } from "./importing";
 import { modelLabel } from "./models";
 
 type Column = Schemas["ImportColumnView"];
@@ -50,7 +50,7 @@ export function ColumnMapping({ columns, fields = FIELDS, chosen = {}, onChange 
   );
 }
 
-export function ImportPreview({ report: { rows, devices = [], notes = [] } }: { report: Report }) {
+export function ImportPreview({ report: { rows, devices = [], note_messages: notes = [] } }: { report: Report }) {
   const shown = rows > SHOWN_ROWS ? ` ${t("The first {shownRows} are shown.", { shownRows: SHOWN_ROWS })}` : "";
   return (
     <Section
@@ -63,8 +63,8 @@ export function ImportPreview({ report: { rows, devices = [], notes = [] } }: { 
       {notes.length > 0 && (
         <List size="sm">
           {notes.map((note) => (
-            <List.Item key={note}>
-              <ImportNote text={withoutFlags(note)} />
+            <List.Item key={note.text}>
+              <ImportNote note={note} fields={FIELDS} />
             </List.Item>
           ))}
         </List>

@@ -1,8 +1,7 @@
 // Sends a list of phones to the API, with a column mapping.
 
 import { ApiError, type Schemas, api } from "../../api";
-import { detailText } from "../../api/error";
-import { t, verbatim } from "../../i18n";
+import { t } from "../../i18n";
 import { modelKey } from "./models";
 
 export type Report = Schemas["DeviceImportView"];
@@ -32,19 +31,6 @@ export function mapping({ columns = {}, typed, reader }: ImportOptions): string 
   return [...chosen, ...written].map((pair) => pair.join("=")).join(",");
 }
 
-/** The API's advice names command-line flags, for which this page has fields. */
-export const withoutFlags = (text: string, fields: object = FIELDS) =>
-  text
-    .replace(/--map (\w+)=("[^"]*"|[^\s,;]+)/g, (_, name: string) =>
-      name in fields ? t("“Column names”") : t("“Reading options”"),
-    )
-    .replace(/(“[^”]+”)(,? (or |and )?\1)+/g, "$1")
-    .replace(
-      /(vendor|model) is not 1 to 63 of a-z, 0-9 and '-'/g,
-      t("the $1 is missing or invalid; choose a default above"),
-    )
-    .replace(verbatim("the mac column"), t("the column of MAC addresses"));
-
 export async function sendList(tenant: string, options: ImportOptions, isPreview: boolean): Promise<Report> {
   const { file = "", vendor, model } = options;
   const query = { dry_run: isPreview, vendor, model: model && modelKey(model), map: mapping(options) || undefined };
@@ -53,9 +39,9 @@ export async function sendList(tenant: string, options: ImportOptions, isPreview
     return await api.post("/v1/tenants/{tenant}/devices", { path: { tenant }, query, body });
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    const faults = error.errors.length > 0 ? error.errors : [error.message];
+    const [faults, { noteText }] = [error.messages, await import("../../i18n/server/messages")];
     const more = faults.length > SHOWN_FAULTS ? [t("{count} more", { count: faults.length - SHOWN_FAULTS })] : [];
-    const text = [...faults.slice(0, SHOWN_FAULTS).map((fault) => detailText(withoutFlags(fault))), ...more].join(" ");
+    const text = [...faults.slice(0, SHOWN_FAULTS).map((fault) => noteText(fault, FIELDS)), ...more].join(" ");
     throw new ApiError(error.status, t("The list cannot be imported: {text}", { text }), "file");
   }
 }

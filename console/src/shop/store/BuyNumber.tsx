@@ -2,7 +2,7 @@ import { Button, Group, Text } from "@mantine/core";
 import { Hash } from "lucide-react";
 import { useState } from "react";
 import { ApiError, type Schemas, apiUrl, errorText, request, useGet, useSession, useTenant } from "../../api";
-import { rich, t, verbatim } from "../../i18n";
+import { rich, t } from "../../i18n";
 import { EmptyState, ErrorAlert, Form, Loaded, Page, Section, TextField, TextLink } from "../../kit";
 import { formatPhone, tenantPath, useForm, useNavigate, useUrlState } from "../../kit";
 import { BoundDestination } from "../../pbx/numbers/fields";
@@ -107,8 +107,7 @@ function BuyForm() {
     try {
       return await placeOrder(tenant, toItem(await withDocuments(tenant, values, requirements), requirements));
     } catch (error) {
-      if (!(error instanceof ApiError && error.status === 409 && error.message.includes(verbatim("not available"))))
-        throw error;
+      if (!(error instanceof ApiError && error.paramsOf("number_taken"))) throw error;
       form.set("offer", undefined);
       const why = t("{number} has just been taken. Nothing was charged. Choose another number.", {
         number: formatPhone(offer?.number),

@@ -24,7 +24,7 @@ use tandem_state::config::history::RecordedChange;
 use tandem_state::config::packed::PackedChange;
 use tandem_state::config::{AnyResource, ConfigChange, ReferenceReport, Tenant};
 use tandem_state::emergency::setup;
-use tandem_state::{Command, Reply, State, TenantId};
+use tandem_state::{Command, Message, Reply, State, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
 /// Maximum encoded size of one command's changes. A larger Raft entry would delay the heartbeats behind it.
@@ -79,6 +79,9 @@ pub(crate) struct WarningsView {
     /// Warnings. One line for each reference that leads nowhere.
     /// Example: `["device acme/001565aabbcc: keys names 109, which is not an extension"]`.
     warnings: Vec<String>,
+    /// Warning messages. `warnings`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warning_messages: Vec<Message>,
 }
 
 /// List references that lead nowhere
@@ -95,7 +98,7 @@ pub(crate) async fn dangling(
     let mut warnings = report(&session, &session.view).dangling(id);
     warnings.extend(setup::warnings(&session.view, id));
     warnings.extend(tandem_state::hours::warnings(&session.view, id));
-    Ok(session.respond(WarningsView { warnings }))
+    Ok(session.respond(WarningsView { warnings: Message::texts(&warnings), warning_messages: warnings }))
 }
 
 /// Options for exporting the configuration.
@@ -144,7 +147,7 @@ pub(crate) async fn apply(
     let batches: Vec<&[PackedChange]> = parts.iter().flat_map(|part| part.chunks(CHECKED_AT_ONCE)).collect();
     for batch in batches {
         let changes = unpack(batch);
-        warnings.extend(tandem_api_core::guards::warnings(&session, changes.iter()));
+        warnings.extend(Message::texts(&tandem_api_core::guards::warnings(&session, changes.iter())));
         references::check_changes(&api, &session.view, &changes).await?;
         tandem_api_core::resources::printable::check_changes(&session.view, &changes).await?;
         of_crms.extend(changes.into_iter().filter(is_of_crm));
@@ -245,8 +248,7 @@ fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan
                 ReferenceReport { state: &after, is_for_operator: true }.warnings(view, changes());
             let of_tenants = emergency_warnings(file, view, &after).filter(|one| !warnings.contains(one));
             warnings.extend(of_tenants.take(EMERGENCY_WARNINGS_MAX).collect::<Vec<_>>());
-            warnings.extend(staging_warnings(file, view));
-            warnings
+            Message::texts(&warnings).into_iter().chain(staging_warnings(file, view)).collect()
         }
         Err(refusal) if plan.busy.is_empty() => return Err(refusal.into()),
         Err(_) => Vec::new(),
@@ -292,14 +294,14 @@ fn emergency_warnings<'a>(
     file: &'a ApplyFile,
     before: &'a State,
     after: &'a State,
-) -> impl Iterator<Item = String> + 'a {
+) -> impl Iterator<Item = Message> + 'a {
     let named = file.tenant_names().filter_map(|name| Some(after.tenant_by_name(&name)?.0));
     let named: std::collections::BTreeSet<_> = named.collect();
     let others = after.index().by_name.values().copied().filter(|tenant| !named.contains(tenant));
     let cut_off = |tenant| {
         setup::missing_route(after, tenant).filter(|_| setup::missing_route(before, tenant).is_none())
     };
-    let cut_off: Vec<String> = others.filter_map(cut_off).collect();
+    let cut_off: Vec<Message> = others.filter_map(cut_off).collect();
     named.into_iter().flat_map(|tenant| setup::warnings(after, tenant)).chain(cut_off)
 }
 

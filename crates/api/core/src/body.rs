@@ -8,6 +8,8 @@ use axum::body::{Body, HttpBody as _};
 use axum::http::{HeaderMap, header};
 use http_body_util::BodyExt as _;
 
+use tandem_state::message;
+
 use crate::api::Api;
 use crate::media_file::{FileError, UPLOAD_MAX};
 use crate::problem::Problem;
@@ -78,11 +80,17 @@ impl BodyLimit {
     }
 
     fn refusal(self, bytes_max: usize) -> Problem {
-        Problem::too_large(match self {
-            BodyLimit::Media => FileError::TooLarge.to_string(),
-            BodyLimit::Table if bytes_max == tandem_sheets::BYTES_MAX => tandem_sheets::too_large(),
-            _ => format!("the request body exceeds the limit of {}", with_unit(bytes_max)),
-        })
+        match self {
+            BodyLimit::Media => crate::files::refusal(FileError::TooLarge),
+            BodyLimit::Table if bytes_max == tandem_sheets::BYTES_MAX => {
+                Problem::too_large(tandem_sheets::too_large())
+            }
+            _ => Problem::too_large(message!(
+                oversized,
+                "the request body exceeds the limit of {}",
+                with_unit(bytes_max)
+            )),
+        }
     }
 }
 
@@ -124,9 +132,10 @@ pub(crate) async fn read(
         bytes.extend_from_slice(&data);
     }
     if matches!(limit, BodyLimit::Text(_)) && json_cost::estimate(&bytes) > PARSED_JSON_MAX {
-        return Err(Problem::too_large(format!(
-            "the request body has too many values for its depth; parsing it would exceed the limit of {} MB of memory",
-            COST_MAX / 1_000_000
+        return Err(Problem::too_large(message!(
+            too_large(most = COST_MAX / 1_000_000, unit = "MB"),
+            "the request body has too many values for its depth; parsing it would exceed the limit of \
+                 {most} {unit} of memory"
         )));
     }
     Ok((bytes, memory))

@@ -2,7 +2,7 @@
 //! know who made a change, and stored values stay valid.
 
 use tandem_state::config::{AnyResource, ConfigChange, Extension};
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, message};
 
 use crate::problem::Problem;
 use crate::session::Session;
@@ -14,7 +14,8 @@ pub fn check_changes(session: &Session, tenant: TenantId, changes: &[ConfigChang
         let number = &extension.caller_id;
         // The state machine refuses a number without `+`, and says how to write it.
         if number.starts_with('+') && !may_set(session, tenant, number) {
-            let why = format!(
+            let why = message!(
+                not_own_number,
                 "{number} is not one of the tenant's numbers; choose one of its DIDs, or ask your provider to set \
                  this caller ID"
             );

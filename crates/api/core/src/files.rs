@@ -5,15 +5,26 @@ use std::io;
 use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use tandem_state::bounds::FILE_MAX;
 use tandem_state::bundles::FileRef;
+use tandem_state::message;
 
 use crate::api::Api;
-use crate::media_file::{FileError, is_document};
+use crate::media_file::{FileError, MINUTES_MAX, UPLOAD_MAX, is_document};
 use crate::problem::Problem;
 
 pub fn refusal(error: FileError) -> Problem {
     match error {
-        FileError::TooLarge | FileError::DocumentTooLarge => Problem::too_large(error.to_string()),
+        FileError::TooLarge => {
+            Problem::too_large(message!(too_large(most = UPLOAD_MAX >> 20, unit = "MiB"), "{error}"))
+        }
+        FileError::DocumentTooLarge => {
+            Problem::too_large(message!(too_large(most = FILE_MAX >> 20, unit = "MiB"), "{error}"))
+        }
+        FileError::TooLong => {
+            Problem::invalid("body", message!(audio_too_long(minutes = MINUTES_MAX), "{error}"))
+        }
+        FileError::TooManyPages(_) => Problem::invalid("body", message!(at_most(most = 200), "{error}")),
         _ => Problem::invalid("body", error.to_string()),
     }
 }

@@ -12,9 +12,9 @@ pub(crate) mod restored_copy;
 pub mod speech;
 pub mod users;
 
-use tandem_state::TenantId;
 use tandem_state::commerce::{NumberState, recipients};
 use tandem_state::config::{AnyResource, ConfigChange, Device, Extension, Handset, Kind, Tenant, UserRole};
+use tandem_state::{Message, TenantId, message};
 
 use crate::api::Api;
 use crate::problem::Problem;
@@ -68,7 +68,7 @@ fn check_calls(session: &Session, tenant: TenantId, wanted: &Extension) -> Resul
     }
     Err(Problem::invalid(
         "calls",
-        format!("only your provider can allow an extension more than {most} calls"),
+        message!(at_most(most), "only your provider can allow an extension more than {most} calls"),
     ))
 }
 
@@ -79,13 +79,14 @@ fn check_stock(session: &Session, tenant: TenantId, mac: &str) -> Result<(), Pro
     if is_ordered || session.view.find::<Device>(tenant, mac).is_some() {
         return Ok(());
     }
-    Err(Problem::conflict(format!(
+    Err(Problem::conflict(message!(
+        ask_provider,
         "device {mac} is one of the provider's handsets; order one, or ask your provider"
     )))
 }
 
 /// The consequences of changes that their author could overlook.
-pub fn warnings<'a>(session: &Session, changes: impl Iterator<Item = &'a ConfigChange>) -> Vec<String> {
+pub fn warnings<'a>(session: &Session, changes: impl Iterator<Item = &'a ConfigChange>) -> Vec<Message> {
     changes
         .flat_map(|change| [warning(session, change), display_warning(session, change)])
         .flatten()
@@ -93,34 +94,47 @@ pub fn warnings<'a>(session: &Session, changes: impl Iterator<Item = &'a ConfigC
 }
 
 /// A display link belongs to its screen, and outlasts the users who could see its secret.
-fn display_warning(session: &Session, change: &ConfigChange) -> Option<String> {
+fn display_warning(session: &Session, change: &ConfigChange) -> Option<Message> {
     let ConfigChange::Remove { kind: Kind::User, key, .. } = change else { return None };
     let owner = owner_of(session, change)?;
     let user = session.view.find::<tandem_state::config::User>(owner, key)?;
     let has_links = session.view.queues.displays_of(owner).next().is_some();
-    (has_links && user.role >= UserRole::Supervisor)
-        .then(|| format!("the wallboard's display links keep working; revoke those that {key} knows"))
+    (has_links && user.role >= UserRole::Supervisor).then(|| {
+        message!(
+            display_links_remain,
+            "the wallboard's display links keep working; revoke those that {key} knows"
+        )
+    })
 }
 
 /// An ageing DID still gets the calls of its former tenant.
-fn ageing_warning(session: &Session, change: &ConfigChange, number: &str) -> Option<String> {
+fn ageing_warning(session: &Session, change: &ConfigChange, number: &str) -> Option<Message> {
     let held = session.view.numbers.held().get(number).filter(|held| held.state == NumberState::Aging)?;
     let until = crate::time::rfc3339(held.until?);
     (owner_of(session, change) != Some(held.tenant)).then(|| {
-        format!("number {number} is ageing until {until}, so it may still get calls for its former tenant")
+        message!(
+            number_ageing(number, until),
+            "number {number} is ageing until {until}, so it may still get calls for its former tenant"
+        )
     })
 }
 
 /// A change of issuer ends the billing period, and its invoice cannot be taken back.
-fn issuer_warning(session: &Session, wanted: &Tenant) -> Option<String> {
+fn issuer_warning(session: &Session, wanted: &Tenant) -> Option<Message> {
     let issuer = |one: &Tenant| Some(one.account.as_ref()?.invoices.as_ref()?.issuer.clone());
     let former = issuer(session.view.tenant_by_name(&wanted.name)?.1)?;
     (!tandem_state::billing::legacy::predates_books(&session.view)
         && issuer(wanted).as_ref() != Some(&former))
-    .then(|| format!("issuer {former} invoices tenant {} for the month so far at once", wanted.name))
+    .then(|| {
+        message!(
+            issuer_changed,
+            "issuer {former} invoices tenant {} for the month so far at once",
+            wanted.name
+        )
+    })
 }
 
-fn warning(session: &Session, change: &ConfigChange) -> Option<String> {
+fn warning(session: &Session, change: &ConfigChange) -> Option<Message> {
     if let ConfigChange::Put { resource: AnyResource::Number(one), .. } = change {
         return ageing_warning(session, change, &one.number);
     }
@@ -129,21 +143,28 @@ fn warning(session: &Session, change: &ConfigChange) -> Option<String> {
     }
     let owner = owner_of(session, change)?;
     let is_withheld = |to: &&String| !to.is_empty() && !recipients::is_allowed(&session.view, owner, to);
-    let (to, effect) = match change {
+    let (email, is_emergency) = match change {
         ConfigChange::Remove { kind: Kind::User, key, .. } => {
             return users::remaining_tokens(session, owner, key);
         }
         ConfigChange::Put { resource: AnyResource::Extension(one), .. } => {
             let more = one.voicemail.iter().flat_map(|settings| &settings.emails);
-            (std::iter::once(&one.email).chain(more).find(is_withheld)?, "no voicemail or faxes by e-mail")
+            (std::iter::once(&one.email).chain(more).find(is_withheld)?, false)
         }
         ConfigChange::Put { resource: AnyResource::SharedMailbox(one), .. } => {
-            (one.emails.iter().find(is_withheld)?, "no voicemail or faxes by e-mail")
+            (one.emails.iter().find(is_withheld)?, false)
         }
         ConfigChange::Put { resource: AnyResource::Location(one), .. } => {
-            (one.notify.iter().find(is_withheld)?, "emergency notifications without names and addresses")
+            (one.notify.iter().find(is_withheld)?, true)
         }
         _ => return None,
     };
-    Some(format!("for a new account, {to} gets {effect} until it has accepted an invitation as a user"))
+    let effect = match is_emergency {
+        true => message!(
+            no_details_on_probation(email),
+            "{email} gets emergency notifications without names and addresses"
+        ),
+        false => message!(no_mail_on_probation(email), "{email} gets no voicemail or faxes by e-mail"),
+    };
+    Some(effect.between("for a new account, ", " until it has accepted an invitation as a user"))
 }

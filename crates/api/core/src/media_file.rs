@@ -16,7 +16,7 @@ use self::mono::{Mix, Mono};
 /// The most bytes of an uploaded audio file: twelve minutes of CD audio.
 pub const UPLOAD_MAX: u64 = 128 * 1024 * 1024;
 /// The longest audio. A converted file then stays below [`FILE_MAX`].
-const MINUTES_MAX: usize = 15;
+pub(crate) const MINUTES_MAX: usize = 15;
 
 /// The magic numbers of TIFF, JPEG and PNG.
 const IMAGE_MAGIC: [&[u8]; 4] = [b"II*\0", b"MM\0*", b"\xff\xd8\xff", b"\x89PNG"];

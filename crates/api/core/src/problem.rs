@@ -12,13 +12,13 @@ use tandem_callflow::{Reason, ReasonCode};
 use tandem_cluster::archive::ArchiveError;
 use tandem_cluster::{ProposeError, ReadError, StoreFileError};
 use tandem_sheets::ImportError;
-use tandem_state::Refusal;
 use tandem_state::config::ValidationError;
 use tandem_state::config::diff::PlanError;
+use tandem_state::{Message, Refusal};
 use utoipa::ToSchema;
 
 use self::code::Class;
-use crate::refusal_text::{REFUSED_EARLIER, missing_prompt, render};
+use crate::refusal_text::{REFUSED_EARLIER, describe, render};
 use crate::switch::HangupError;
 
 pub use self::code::ErrorCode;
@@ -64,6 +64,11 @@ pub struct Problem {
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     #[schema(value_type = Vec<String>)]
     pub errors: Box<[String]>,
+    /// Messages. Each of `errors`, or else `detail`, with its code and parameters. Omitted if `code` and `reason` say
+    /// all that a client can use.
+    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+    #[schema(value_type = Vec<Message>)]
+    pub messages: Box<[Message]>,
     /// Retry after. Seconds to wait before retrying, as in the `Retry-After` header. Example: `2`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_after_s: Option<u32>,
@@ -90,21 +95,29 @@ pub enum Awaited {
 pub struct Subject(pub String);
 
 impl Problem {
-    pub fn new(code: ErrorCode, detail: impl Into<String>) -> Problem {
+    pub fn new(code: ErrorCode, detail: impl Into<Message>) -> Problem {
         let Class(status, name, title) = code.class();
+        let message = detail.into();
         Problem {
             kind: format!("urn:tandem:problem:{name}").into(),
             title: title.into(),
             code,
             reason: None,
             status,
-            detail: detail.into(),
+            detail: message.text.clone(),
             field: None,
             subject: None,
             errors: Box::default(),
+            messages: Some(message).into_iter().filter(Message::has_code).collect(),
             retry_after_s: None,
             waits_for: None,
         }
+    }
+
+    /// The message of `detail`.
+    pub fn message(&self) -> Message {
+        let own = self.messages.first().filter(|_| self.errors.is_empty());
+        Message { text: self.detail.clone(), ..own.cloned().unwrap_or_default() }
     }
 
     fn with_field(self, field: impl Into<String>) -> Problem {
@@ -136,42 +149,42 @@ impl Problem {
     }
 
     /// 400: the request is malformed.
-    pub fn bad_request(detail: impl Into<String>) -> Problem {
+    pub fn bad_request(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::BadRequest, detail)
     }
 
     /// 400 for a named parameter.
-    pub fn bad_parameter(name: &str, detail: impl Into<String>) -> Problem {
+    pub fn bad_parameter(name: &str, detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::BadParameter, detail).with_field(name)
     }
 
     /// 401: the token is missing or unknown.
-    pub fn unauthorized(detail: impl Into<String>) -> Problem {
+    pub fn unauthorized(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::Unauthorized, detail)
     }
 
     /// 403: the token is valid but lacks the permission.
-    pub fn forbidden(detail: impl Into<String>) -> Problem {
+    pub fn forbidden(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::Forbidden, detail)
     }
 
     /// 404, also for other tenants' resources.
-    pub fn not_found(detail: impl Into<String>) -> Problem {
+    pub fn not_found(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::NotFound, detail)
     }
 
     /// 405.
-    pub(crate) fn method_not_allowed(detail: impl Into<String>) -> Problem {
+    pub(crate) fn method_not_allowed(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::MethodNotAllowed, detail)
     }
 
     /// 408: receiving or handling the request took too long.
-    pub fn timeout(detail: impl Into<String>) -> Problem {
+    pub fn timeout(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::Timeout, detail)
     }
 
     /// 409.
-    pub fn conflict(detail: impl Into<String>) -> Problem {
+    pub fn conflict(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::Conflict, detail)
     }
 
@@ -190,17 +203,17 @@ impl Problem {
     }
 
     /// 402.
-    pub(crate) fn payment_required(detail: impl Into<String>) -> Problem {
+    pub(crate) fn payment_required(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::PaymentRequired, detail)
     }
 
     /// 412: the condition in this header is false.
-    pub(crate) fn precondition_failed(header: &str, detail: impl Into<String>) -> Problem {
+    pub(crate) fn precondition_failed(header: &str, detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::PreconditionFailed, detail).with_field(header)
     }
 
     /// 413.
-    pub fn too_large(detail: impl Into<String>) -> Problem {
+    pub fn too_large(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::TooLarge, detail)
     }
 
@@ -211,7 +224,7 @@ impl Problem {
     }
 
     /// 422: the request is well-formed, but a value is invalid.
-    pub fn invalid(field: impl Into<String>, detail: impl Into<String>) -> Problem {
+    pub fn invalid(field: impl Into<String>, detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::InvalidValue, detail).with_field(field)
     }
 
@@ -228,7 +241,7 @@ impl Problem {
     }
 
     /// 429.
-    pub fn too_many(detail: impl Into<String>, after_s: u32) -> Problem {
+    pub fn too_many(detail: impl Into<Message>, after_s: u32) -> Problem {
         Problem::new(ErrorCode::TooManyRequests, detail).with_retry_after(after_s)
     }
 
@@ -239,12 +252,12 @@ impl Problem {
     }
 
     /// 502: another node does not respond.
-    pub fn unreachable(detail: impl Into<String>) -> Problem {
+    pub fn unreachable(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::NodeUnreachable, detail).with_retry_after(2)
     }
 
     /// 503: no quorum, or overload.
-    pub fn unavailable(detail: impl Into<String>) -> Problem {
+    pub fn unavailable(detail: impl Into<Message>) -> Problem {
         Problem::new(ErrorCode::Unavailable, detail).with_retry_after(2)
     }
 
@@ -277,8 +290,9 @@ impl IntoResponse for Problem {
 
 impl From<ImportError> for Problem {
     fn from(bad: ImportError) -> Problem {
+        let errors = if bad.0.len() > 1 { Message::texts(&bad.0).into() } else { Box::default() };
         let problem = Problem::invalid("body", bad.to_string());
-        if bad.0.len() > 1 { Problem { errors: bad.0.into(), ..problem } } else { problem }
+        Problem { errors, messages: bad.0.into(), ..problem }
     }
 }
 
@@ -286,22 +300,18 @@ impl From<Refusal> for Problem {
     fn from(refusal: Refusal) -> Problem {
         let has_lost_text = refusal.has_lost_text();
         let (text, reason) = match &refusal {
-            _ if has_lost_text => (REFUSED_EARLIER.to_owned(), None),
+            _ if has_lost_text => (REFUSED_EARLIER.into(), None),
             Refusal::Conflict(why) | Refusal::PaymentRequired(why) => {
-                (why.text().unwrap_or(why).to_owned(), why.code())
+                (why.message().cloned().unwrap_or_else(|| why.to_string().into()), why.code())
             }
-            // The name is a plural. The refusal's own text cannot change, because failed orders store it.
-            Refusal::LimitReached { name, limit: 1 } => {
-                (format!("the limit of 1 for {name} is reached"), None)
-            }
-            _ => (refusal.to_string(), None),
+            _ => (describe(&refusal), None),
         };
         let code = match refusal {
             Refusal::NoTenant(_)
             | Refusal::NoExtension(_)
             | Refusal::NoSuch(_)
             | Refusal::NoBinding
-            | Refusal::NoCall => return Problem::not_found(missing_prompt(&text).unwrap_or(text)),
+            | Refusal::NoCall => return Problem::not_found(text),
             Refusal::Invalid { field, .. } if has_lost_text => return Problem::invalid(field, text),
             Refusal::Invalid { field, why } => return Problem::refused_value(field, &why),
             Refusal::NotInForce { needs, current } => {

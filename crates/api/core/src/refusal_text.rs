@@ -4,13 +4,45 @@
 //! snapshot, which has nothing but its former text. It gets no new rows.
 
 use tandem_callflow::Reason;
+use tandem_state::{Message, Refusal, message};
 
 /// For a retry whose refusal the state has kept without a text.
 pub(crate) const REFUSED_EARLIER: &str = "an earlier attempt of this request was refused, and its cause may be gone; \
     send it again with a new Idempotency-Key";
 
-pub fn render(why: &Reason) -> String {
-    why.text().map_or_else(|| reword(why), str::to_owned)
+pub fn render(why: &Reason) -> Message {
+    why.message().cloned().unwrap_or_else(|| reword(why).into())
+}
+
+/// The message of a refusal that has parameters in place of a [`Reason`].
+pub(crate) fn describe(refusal: &Refusal) -> Message {
+    let text = refusal.to_string();
+    match refusal {
+        // The name is a plural. The refusal's own text cannot change, because failed orders store it.
+        Refusal::LimitReached { name, limit: most @ 1 } => {
+            message!(limit_reached(most), "the limit of {most} for {name} is reached")
+        }
+        Refusal::LimitReached { limit: most, .. } => message!(limit_reached(most), "{text}"),
+        Refusal::Suspended => message!(ask_provider, "{text}"),
+        Refusal::NoTenant(name) => message!(no_resource(kind = "tenant", name), "{text}"),
+        Refusal::NoExtension(name) => {
+            message!(no_resource(kind = "extension", name = key_in(name)), "{text}")
+        }
+        // The stored parameter is a noun and a name, which may be followed by the resource that refers to it.
+        Refusal::NoSuch(named) => match named.split([',', ';']).next().and_then(|one| one.rsplit_once(' ')) {
+            Some((kind, name)) => {
+                let text = missing_prompt(&text).unwrap_or(text);
+                message!(no_resource(kind, name = key_in(name)), "{text}")
+            }
+            None => text.into(),
+        },
+        _ => text.into(),
+    }
+}
+
+/// A name such as `acme/101` without its tenant.
+fn key_in(name: &str) -> &str {
+    name.split_once('/').map_or(name, |(_, key)| key)
 }
 
 /// A fragment of a stored text, and what users see in its place.
@@ -147,7 +179,7 @@ fn reword(stored: &str) -> String {
 }
 
 /// The text for a call flow or a queue that names a missing prompt, which the stored text calls an object.
-pub(crate) fn missing_prompt(stored: &str) -> Option<String> {
+fn missing_prompt(stored: &str) -> Option<String> {
     let (prompt, referrer) = stored.strip_prefix("no object ")?.split_once(", which ")?;
     let (tenant, name) = prompt.split_once('/')?;
     (referrer.starts_with("flow ") || referrer.starts_with("queue ")).then(|| {

@@ -9,7 +9,7 @@ mod terms;
 
 use serde_json::{Map, Value};
 use tandem_state::config::{ConfigChange, Kind, Number, Plan, RateDeck, Reference, Tenant, UserRole};
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, message};
 
 use crate::problem::Problem;
 use crate::session::Session;
@@ -58,9 +58,10 @@ impl<'a> Customer<'a> {
             )));
         }
         if seller.account.is_none() || !seller.reseller.is_empty() {
-            return Err(Problem::conflict(
-                "to have customers, your own tenant needs an account directly with the provider; ask your provider",
-            ));
+            return Err(Problem::conflict(message!(
+                ask_provider,
+                "to have customers, your own tenant needs an account directly with the provider; ask your provider"
+            )));
         }
         Ok(Customer { view, seller, former })
     }

@@ -84,7 +84,7 @@ fn cors_layer(api: &Api) -> CorsLayer {
             crate::staff::view_as::VIEW_AS,
             HeaderName::from_static("x-tandem-passphrase"),
         ])
-        .expose_headers([header::ETAG, crate::warnings::WARNING])
+        .expose_headers([header::ETAG, crate::warnings::WARNING, crate::warnings::MESSAGES])
         .max_age(Duration::from_secs(600))
 }
 

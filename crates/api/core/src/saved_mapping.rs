@@ -2,14 +2,14 @@
 
 use tandem_sheets::{ImportError, Mapping};
 use tandem_state::commerce::Action;
-use tandem_state::{Command, State, TenantId};
+use tandem_state::{Command, Message, State, TenantId, message};
 
 use crate::problem::Problem;
 
 pub struct ChosenMapping {
     pub mapping: Mapping,
     /// Says that a saved mapping applies.
-    pub note: Option<String>,
+    pub note: Option<Message>,
     /// Saves the request's mapping, once the file has been read with it.
     pub saving: Option<Command>,
 }
@@ -32,7 +32,8 @@ impl ChosenMapping {
         let saved =
             source.filter(|_| mapping.is_empty()).and_then(|source| view.commerce.import_map(owner, &source));
         let mapping = saved.map_or(Ok(mapping), Mapping::from_pairs).map_err(ImportError::from)?;
-        let note = saved.map(|pairs| format!("the saved mapping applies: {}", pairs.join(", ")));
+        let note = saved
+            .map(|pairs| message!(saved_mapping(pairs), "the saved mapping applies: {}", pairs.join(", ")));
         Ok(ChosenMapping { mapping, note, saving: None })
     }
 

@@ -4,7 +4,7 @@ pub use base16ct::lower::encode_string as hex;
 use sha2::{Digest, Sha256};
 use tandem_state::config::{ConfigChange, Token};
 use tandem_state::shares::legacy;
-use tandem_state::{ClusterTime, Command, Principal, State, TenantId};
+use tandem_state::{ClusterTime, Command, Principal, State, TenantId, message};
 
 use crate::api::Api;
 use crate::problem::{ErrorCode, Problem};
@@ -109,7 +109,8 @@ pub fn check_quota(session: &Session, owner: TenantId) -> Result<(), Problem> {
     if room(session, owner) > 0 {
         return Ok(());
     }
-    let detail = format!(
+    let detail = message!(
+        limit_reached(most = TENANT_TOKENS_MAX),
         "the tenant has reached its limit of {TENANT_TOKENS_MAX} tokens and unused links; revoke some, or wait until \
          links expire"
     );

@@ -6,7 +6,7 @@ use tandem_state::command::IdempotencyKey;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{ConfigChange, ReferenceReport};
 use tandem_state::emergency::setup;
-use tandem_state::{Command, Refusal, State};
+use tandem_state::{Command, Message, Refusal, State, message};
 
 use crate::api::Api;
 use crate::change::execute;
@@ -17,6 +17,9 @@ use crate::session::Session;
 /// The header that a response has once for each warning.
 pub(crate) const WARNING: HeaderName = HeaderName::from_static("x-tandem-warning");
 
+/// The header with the warnings as messages, in a JSON array.
+pub(crate) const MESSAGES: HeaderName = HeaderName::from_static("x-tandem-warning-messages");
+
 /// Maximum size of a response's warnings. Reverse proxies commonly refuse more than 4 KiB of headers.
 const HEADER_BYTES_MAX: usize = 3_000;
 
@@ -24,7 +27,7 @@ const HEADER_BYTES_MAX: usize = 3_000;
 #[derive(Debug)]
 pub struct Warned<T> {
     value: T,
-    warnings: Vec<String>,
+    warnings: Vec<Message>,
 }
 
 impl<T> Warned<T> {
@@ -32,7 +35,7 @@ impl<T> Warned<T> {
         Warned { value, warnings: Vec::new() }
     }
 
-    pub fn new(value: T, warnings: Vec<String>) -> Warned<T> {
+    pub fn new(value: T, warnings: Vec<Message>) -> Warned<T> {
         Warned { value, warnings }
     }
 
@@ -52,15 +55,47 @@ impl<T: IntoResponse> IntoResponse for Warned<T> {
     }
 }
 
-pub(crate) fn with_warnings(mut response: Response, warnings: &[String]) -> Response {
-    for value in header_values(warnings).into_iter().flat_map(HeaderValue::try_from) {
+pub(crate) fn with_warnings(mut response: Response, warnings: &[Message]) -> Response {
+    let texts = header_values(warnings);
+    let taken: usize = texts.iter().map(|text| WARNING.as_str().len() + text.len()).sum();
+    for value in texts.into_iter().flat_map(HeaderValue::try_from) {
         response.headers_mut().append(WARNING, value);
+    }
+    if !warnings.is_empty()
+        && let Ok(value) =
+            HeaderValue::try_from(as_messages(warnings, HEADER_BYTES_MAX.saturating_sub(taken)))
+    {
+        response.headers_mut().insert(MESSAGES, value);
     }
     response
 }
 
+/// The JSON of the warnings that fit into `room` bytes, in ASCII, followed by the number of the others.
+fn as_messages(warnings: &[Message], room: usize) -> String {
+    let ascii = |message: &Message| -> String {
+        let escaped = |unit: u16| match u8::try_from(unit) {
+            Ok(byte @ ..0x7f) => char::from(byte).to_string(),
+            _ => format!("\\u{unit:04x}"),
+        };
+        serde_json::json!(message).to_string().encode_utf16().map(escaped).collect()
+    };
+    let mut bytes = 0;
+    let fits = |json: &String| {
+        bytes += json.len() + 1;
+        bytes <= room
+    };
+    let mut items: Vec<String> = warnings.iter().map(ascii).take_while(fits).collect();
+    let more = warnings.len() - items.len();
+    items.extend((more > 0).then(|| ascii(&more_warnings(more))));
+    format!("[{}]", items.join(","))
+}
+
+fn more_warnings(count: usize) -> Message {
+    message!(more_warnings(count), "{count} more; see GET /v1/tenants/{{tenant}}/warnings")
+}
+
 /// The warnings that fit, in ASCII, followed by the number of the others.
-fn header_values(warnings: &[String]) -> Vec<String> {
+fn header_values(warnings: &[Message]) -> Vec<String> {
     let mut bytes = 0;
     let fits = |text: &String| {
         bytes += WARNING.as_str().len() + text.len();
@@ -70,7 +105,7 @@ fn header_values(warnings: &[String]) -> Vec<String> {
     let mut values: Vec<String> = escaped.take_while(fits).collect();
     let more = warnings.len() - values.len();
     if more > 0 {
-        values.push(format!("{more} more; see GET /v1/tenants/{{tenant}}/warnings"));
+        values.push(more_warnings(more).text);
     }
     values
 }
@@ -143,9 +178,18 @@ mod tests {
 
     #[test]
     fn warnings_beyond_the_size_limit_are_counted() {
-        let values = header_values(&vec!["w".repeat(84); 100]);
+        let values = header_values(&vec!["w".repeat(84).into(); 100]);
         assert_eq!(values.len(), 31);
         assert_eq!(values[30], "70 more; see GET /v1/tenants/{tenant}/warnings");
-        assert_eq!(header_values(&["a\nb".to_owned()]), ["a\\nb"]);
+        assert_eq!(header_values(&["a\nb".into()]), ["a\\nb"]);
+    }
+
+    #[test]
+    fn the_messages_that_fit_are_json_in_ascii() {
+        let warnings = vec![message!(missing(name = "Zoë 😀"), "{name} does not exist"); 3];
+        let header = as_messages(&warnings, 300);
+        let found: Vec<Message> = serde_json::from_str(&header).unwrap();
+        assert!(header.is_ascii(), "{header}");
+        assert_eq!(found, [warnings[0].clone(), warnings[1].clone(), more_warnings(1)]);
     }
 }

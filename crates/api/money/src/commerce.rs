@@ -22,7 +22,7 @@ use tandem_api_core::time::parse_rfc3339;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::{Action, Records, TenantAction};
 use tandem_state::config::Tenant;
-use tandem_state::{ClusterTime, Command, Reply, TenantId};
+use tandem_state::{ClusterTime, Command, Reply, TenantId, message};
 
 pub(super) fn add_to(table: &mut RouteTable) {
     catalog::add_to(table);
@@ -99,7 +99,10 @@ pub(super) fn parse_time(field: &str, text: &str, tenant: &Tenant) -> Result<Clu
     parse_rfc3339(text).or_else(noon).ok_or_else(|| {
         Problem::invalid(
             field,
-            format!("{field} must be a date or a time, such as 2027-01-15 or 2027-01-15T09:00:00Z"),
+            message!(
+                expects(example = "2027-01-15"),
+                "{field} must be a date or a time, such as {example} or 2027-01-15T09:00:00Z"
+            ),
         )
     })
 }

@@ -1,7 +1,7 @@
 //! Puts the media faults of a CDR into words: a sentence with the evidence, and what to check.
 
 use serde::{Deserialize, Serialize};
-use tandem_state::{Cdr, FaultFinding, MediaFault};
+use tandem_state::{Cdr, FaultFinding, MediaFault, Message, message};
 use utoipa::ToSchema;
 
 /// A media fault on one leg of a call.
@@ -18,6 +18,9 @@ pub struct FaultView {
     pub description: String,
     /// Advice. The things to check. Example: `"Check the upload of the party's connection."`.
     pub advice: String,
+    /// Messages. `description` and `advice`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub messages: Vec<Message>,
 }
 
 /// The codes of a CDR's faults, each once, separated by spaces.
@@ -35,38 +38,51 @@ impl FaultView {
         let party = if fault.is_carrier { format!("the {leg}'s carrier") } else { format!("the {leg}") };
         let address = |nth: usize| {
             let address = fault.addresses.get(nth).filter(|_| is_for_operator || !fault.is_carrier);
-            match address {
-                Some(address) if address.port() == 0 => format!(" ({})", address.ip()),
-                Some(address) => format!(" ({address})"),
-                None => String::new(),
-            }
+            address.map(
+                |address| if address.port() == 0 { address.ip().to_string() } else { address.to_string() },
+            )
         };
-        let mut description = describe(fault, &party, [address(0), address(1)]);
-        description.get_mut(..1).into_iter().for_each(str::make_ascii_uppercase);
-        let advice = advice(fault).to_owned();
-        FaultView { code: fault.finding.code().to_owned(), leg: leg.to_owned(), description, advice }
+        let (mut evidence, remedy) = (describe(fault, &party, [address(0), address(1)]), advice(fault));
+        evidence.text.get_mut(..1).into_iter().for_each(str::make_ascii_uppercase);
+        FaultView {
+            code: fault.finding.code().to_owned(),
+            leg: leg.to_owned(),
+            description: evidence.text.clone(),
+            advice: remedy.text.clone(),
+            messages: vec![evidence, remedy],
+        }
     }
 }
 
-/// Each address is in parentheses after a space, or empty if it is hidden or erased.
-fn describe(fault: &MediaFault, party: &str, [first, second]: [String; 2]) -> String {
+/// An address is missing if it is hidden or erased.
+fn describe(fault: &MediaFault, party: &str, [address, other]: [Option<String>; 2]) -> Message {
+    let [first, second] =
+        [&address, &other].map(|one| one.as_ref().map(|one| format!(" ({one})")).unwrap_or_default());
     let MediaFault { amount, total, text, .. } = fault;
-    let percent = || format!("{:.1}%", f64::from(*amount) * 100.0 / f64::from((*total).max(1)));
-    let drift = || format!("{:.2}%", f64::from(*amount) / 10_000.0);
+    let percent = || format!("{:.1}", f64::from(*amount) * 100.0 / f64::from((*total).max(1)));
+    let drift = || format!("{:.2}", f64::from(*amount) / 10_000.0);
     let claimed = || match amount {
         0 => String::new(),
         _ => format!(", although its RTCP reports counted {amount} packets as sent"),
     };
     match fault.finding {
-        FaultFinding::NoRtp => format!("no RTP arrived from {party} in {total} s{}.", claimed()),
-        FaultFinding::RtpStopped => {
-            format!("RTP from {party} stopped {total} s before the end{}.", claimed())
+        FaultFinding::NoRtp => {
+            message!(no_rtp(seconds = total), "no RTP arrived from {party} in {total} s{}.", claimed())
         }
-        FaultFinding::RtpNotReceived => format!(
+        FaultFinding::RtpStopped => {
+            message!(
+                rtp_stopped(seconds = total),
+                "RTP from {party} stopped {total} s before the end{}.",
+                claimed()
+            )
+        }
+        FaultFinding::RtpNotReceived => message!(
+            rtp_not_received(packets = amount),
             "{party} reported by RTCP that it received none of the last {amount} packets that the server sent to \
              it{first}."
         ),
-        FaultFinding::PrivateAddress => format!(
+        FaultFinding::PrivateAddress => message!(
+            private_sdp_address(address, other, seconds = total),
             "the SDP of {party} names a private address{first}, but its SIP comes from another network{second}. No \
              RTP arrived from it in {total} s, so the server could not learn where to send audio."
         ),
@@ -75,59 +91,93 @@ fn describe(fault: &MediaFault, party: &str, [first, second]: [String; 2]) -> St
                 0 => format!("No RTP arrived from it in {total} s."),
                 _ => format!("It reported that it received none of the last {amount} packets."),
             };
-            format!(
+            message!(
+                sip_alg,
                 "a SIP ALG seems to have rewritten the SDP of {party}: the media address is the router's{first}, but \
                  {text} still has a private one{second}. {symptom}"
             )
         }
-        FaultFinding::NatRebinding => format!(
+        FaultFinding::NatRebinding => message!(
+            nat_rebinding(address, other),
             "the NAT binding of {party} changed {}: its RTP moved from one source address{first} to another{second}.",
             if *amount == 1 { "during the call".to_owned() } else { format!("{amount} times") }
         ),
-        FaultFinding::UnsignalledSource => format!(
-            "the RTP of {party} came from a host{first} that neither its SDP nor its SIP names, so the first {:.1} s \
-             of its audio and DTMF were lost.",
-            f64::from(*amount) / 1_000.0
+        FaultFinding::UnsignalledSource => message!(
+            unsignalled_rtp_source(address, seconds = f64::from(*amount) / 1_000.0),
+            "the RTP of {party} came from a host{first} that neither its SDP nor its SIP names, so the first \
+             {seconds:.1} s of its audio and DTMF were lost."
         ),
-        FaultFinding::LossFrom => format!(
-            "{} of the packets from {party} were lost on their way to the server ({amount} of {total}).",
-            percent()
+        FaultFinding::LossFrom => message!(
+            packet_loss(percent = percent(), lost = amount, total),
+            "{percent}% of the packets from {party} were lost on their way to the server ({amount} of {total})."
         ),
-        FaultFinding::LossTo => format!(
-            "{party} reported that {} of the packets from the server were lost ({amount} of {total}).",
-            percent()
+        FaultFinding::LossTo => message!(
+            packet_loss(percent = percent(), lost = amount, total),
+            "{party} reported that {percent}% of the packets from the server were lost ({amount} of {total})."
         ),
         FaultFinding::JitterFrom => {
-            format!(
+            message!(
+                jitter(milliseconds = amount, percent = total),
                 "the packets from {party} arrived with {amount} ms of jitter during {total}% of the call."
             )
         }
-        FaultFinding::JitterTo => format!(
+        FaultFinding::JitterTo => message!(
+            jitter(milliseconds = amount, percent = total),
             "{party} reported {amount} ms of jitter in the packets from the server, in {total}% of its RTCP reports."
         ),
-        FaultFinding::ClockFast => format!("the RTP clock of {party} ran {} fast over {total} s.", drift()),
-        FaultFinding::ClockSlow => format!("the RTP clock of {party} ran {} slow over {total} s.", drift()),
+        FaultFinding::ClockFast => message!(
+            clock_drift(percent = drift(), seconds = total),
+            "the RTP clock of {party} ran {percent}% fast over {total} s."
+        ),
+        FaultFinding::ClockSlow => message!(
+            clock_drift(percent = drift(), seconds = total),
+            "the RTP clock of {party} ran {percent}% slow over {total} s."
+        ),
         FaultFinding::WrongPayloadType => {
             let sent = named(*total);
-            format!("{party} sent {amount} packets with payload type {sent}, but the SDP allows only {text}.")
+            message!(
+                wrong_payload_type(sent, allowed = text),
+                "{party} sent {amount} packets with payload type {sent}, but the SDP allows only {text}."
+            )
         }
         FaultFinding::CodecsRejected => {
-            format!("{party} rejected the offered codecs ({text}) with {amount}.")
+            message!(
+                codecs_refused(codecs = text),
+                "{party} rejected the offered codecs ({text}) with {amount}."
+            )
         }
         FaultFinding::CodecsNotAnswered => {
-            format!("{party} answered with none of the offered codecs ({text}).")
+            message!(
+                codecs_refused(codecs = text),
+                "{party} answered with none of the offered codecs ({text})."
+            )
         }
         FaultFinding::CodecsUnsupported => {
-            format!("{party} offered only {text}, which the server cannot decode.")
+            message!(
+                offer_unsupported(offered = text),
+                "{party} offered only {text}, which the server cannot decode."
+            )
         }
         FaultFinding::SrtpAuthentication => {
-            format!("all {amount} packets that {party} sent in {total} s failed SRTP authentication.")
+            message!(
+                srtp_authentication,
+                "all {amount} packets that {party} sent in {total} s failed SRTP authentication."
+            )
         }
-        FaultFinding::SrtpRejected => format!("{party} rejected the offer of SRTP with {amount}."),
-        FaultFinding::SrtpRequired => format!("{party} requires SRTP, and rejected plain RTP with {amount}."),
-        FaultFinding::SrtpNotAnswered => format!("{party} answered the offer of SRTP without a usable key."),
+        FaultFinding::SrtpRejected => {
+            message!(srtp_refused, "{party} rejected the offer of SRTP with {amount}.")
+        }
+        FaultFinding::SrtpRequired => {
+            message!(srtp_required, "{party} requires SRTP, and rejected plain RTP with {amount}.")
+        }
+        FaultFinding::SrtpNotAnswered => {
+            message!(srtp_refused, "{party} answered the offer of SRTP without a usable key.")
+        }
         FaultFinding::SrtpUnsupported => {
-            format!("{party} offered SRTP only with {text}, which the server does not support.")
+            message!(
+                offer_unsupported(offered = text),
+                "{party} offered SRTP only with {text}, which the server does not support."
+            )
         }
     }
 }
@@ -141,74 +191,131 @@ fn named(payload_type: u32) -> String {
     }
 }
 
-fn advice(fault: &MediaFault) -> &'static str {
+fn advice(fault: &MediaFault) -> Message {
     use FaultFinding::*;
     match fault.finding {
         NoRtp | RtpNotReceived | PrivateAddress | SipAlg | NatRebinding | RtpStopped if fault.is_carrier => {
-            "Check that the firewalls on both sides pass UDP between the carrier's media servers and the nodes' RTP \
-             ports. If they do, report the call to the carrier."
+            message!(
+                report_to_carrier,
+                "Check that the firewalls on both sides pass UDP between the carrier's media servers and the nodes' \
+                 RTP ports. If they do, report the call to the carrier."
+            )
         }
         LossFrom | LossTo | JitterFrom | JitterTo | ClockFast | ClockSlow if fault.is_carrier => {
-            "The fault is on the path to the carrier, or beyond it. Compare other calls on this trunk, and report the \
-             call to the carrier if they have it too."
+            message!(
+                report_to_carrier,
+                "The fault is on the path to the carrier, or beyond it. Compare other calls on this trunk, and \
+                 report the call to the carrier if they have it too."
+            )
         }
         UnsignalledSource if fault.is_carrier => {
-            "Add the carrier's media gateways to the trunk's `from` networks."
+            message!(report_to_carrier, "Add the carrier's media gateways to the trunk's `from` networks.")
         }
         UnsignalledSource => {
-            "Make the site's router use one public address for SIP and RTP, or enable SRTP for the extension."
+            message!(
+                use_one_address,
+                "Make the site's router use one public address for SIP and RTP, or enable SRTP for the extension."
+            )
         }
         // Only RTCP that counts sent packets rules out mute.
         NoRtp if fault.amount == 0 => {
-            "Check that the firewall at the phone's site lets UDP out to the server's RTP ports. If other calls of \
+            message!(
+                check_udp_out,
+                "Check that the firewall at the phone's site lets UDP out to the server's RTP ports. If other calls of \
              this phone have audio, it may only have been muted: without RTCP, the two look the same."
+            )
         }
-        NoRtp => "Check that the firewall at the phone's site lets UDP out to the server's RTP ports.",
+        NoRtp => message!(
+            check_udp_out,
+            "Check that the firewall at the phone's site lets UDP out to the server's RTP ports."
+        ),
         RtpStopped => {
-            "Check whether the phone lost its network or power, or a firewall closed the UDP session."
+            message!(
+                check_power,
+                "Check whether the phone lost its network or power, or a firewall closed the UDP session."
+            )
         }
         RtpNotReceived => {
-            "Check that the firewall at the phone's site lets UDP replies in, and that the phone receives RTP on the \
-             port from which it sends."
+            message!(
+                check_udp_in,
+                "Check that the firewall at the phone's site lets UDP replies in, and that the phone receives RTP \
+                 on the port from which it sends."
+            )
         }
         PrivateAddress => {
-            "Enable symmetric RTP or STUN on the phone, so that it sends first or names its public address. Check \
+            message!(
+                enable_symmetric_rtp,
+                "Enable symmetric RTP or STUN on the phone, so that it sends first or names its public address. Check \
              that the firewall at its site lets UDP out to the server's RTP ports."
+            )
         }
         SipAlg => {
-            "Disable the SIP ALG on the site's router, or connect the phone by TLS, which an ALG cannot rewrite."
+            message!(
+                disable_sip_alg,
+                "Disable the SIP ALG on the site's router, or connect the phone by TLS, which an ALG cannot rewrite."
+            )
         }
         NatRebinding => {
-            "Check the site's router for a short UDP timeout, a full connection table, a restart, or a switch between \
-             two uplinks."
+            message!(
+                check_router,
+                "Check the site's router for a short UDP timeout, a full connection table, a restart, or a switch \
+                 between two uplinks."
+            )
         }
         LossFrom | JitterFrom => {
-            "Check the phone's Wi-Fi or cable, and whether the site's upload is saturated. Give RTP priority on the \
-             router."
+            message!(
+                check_line,
+                "Check the phone's Wi-Fi or cable, and whether the site's upload is saturated. Give RTP priority on \
+                 the router."
+            )
         }
         LossTo | JitterTo => {
-            "Check the phone's Wi-Fi or cable, and whether the site's download is saturated. Give RTP priority on the \
-             router."
+            message!(
+                check_line,
+                "Check the phone's Wi-Fi or cable, and whether the site's download is saturated. Give RTP priority \
+                 on the router."
+            )
         }
         ClockFast | ClockSlow => {
-            "The listener hears clicks or growing delay. Check the sample rate of the headset or audio device, the \
+            message!(
+                check_clock,
+                "The listener hears clicks or growing delay. Check the sample rate of the headset or audio device, the \
              phone's firmware, and the clock of a virtual machine."
+            )
         }
-        WrongPayloadType => "Enable only the negotiated codecs on the device, or update its firmware.",
+        WrongPayloadType => {
+            message!(limit_codecs, "Enable only the negotiated codecs on the device, or update its firmware.")
+        }
         CodecsRejected => {
-            "Enable G.711, G.722 or Opus on the device or the trunk. A device that requires SRTP may reject a call in \
-             the same way."
+            message!(
+                enable_codecs,
+                "Enable G.711, G.722 or Opus on the device or the trunk. A device that requires SRTP may reject a \
+                 call in the same way."
+            )
         }
-        CodecsNotAnswered | CodecsUnsupported => "Enable G.711, G.722 or Opus on the device or the trunk.",
+        CodecsNotAnswered | CodecsUnsupported => {
+            message!(enable_codecs, "Enable G.711, G.722 or Opus on the device or the trunk.")
+        }
         SrtpAuthentication => {
-            "The party sends plain RTP, or uses another key than its SDP names. Check its SRTP setting and firmware, \
-             and any device that rewrites SDP."
+            message!(
+                match_srtp,
+                "The party sends plain RTP, or uses another key than its SDP names. Check its SRTP setting and \
+                 firmware, and any device that rewrites SDP."
+            )
         }
         SrtpRejected | SrtpNotAnswered => {
-            "Enable SRTP (SDES) on the device, or disable it for the extension or trunk."
+            message!(
+                match_srtp,
+                "Enable SRTP (SDES) on the device, or disable it for the extension or trunk."
+            )
         }
-        SrtpRequired => "Enable SRTP for the extension or trunk, or make it optional on the device.",
-        SrtpUnsupported => "Select SDES with the suite AES_CM_128_HMAC_SHA1_80 on the device.",
+        SrtpRequired => {
+            message!(match_srtp, "Enable SRTP for the extension or trunk, or make it optional on the device.")
+        }
+        SrtpUnsupported => message!(
+            select_suite(suite = "AES_CM_128_HMAC_SHA1_80"),
+            "Select SDES with the suite {suite} on the device."
+        ),
     }
 }
 

@@ -32,7 +32,7 @@ pub(super) fn printable(text: &str) -> String {
 pub fn check_printable(field: &'static str, text: &str) -> Result<(), ValidationError> {
     let Some(c) = unprintable(text) else { return Ok(()) };
     let why = reason!(
-        BadFormat,
+        BadFormat as unprintable(value = c),
         "has {c:?} in {text:?}, which invoices cannot print; write it in Latin, Greek or Cyrillic letters"
     );
     Err(ValidationError { field, why })

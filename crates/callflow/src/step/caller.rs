@@ -56,22 +56,27 @@ impl Kind for CallerStep {
     fn check(&self, _: &Then) -> Result<(), Reason> {
         if let Some(name) = self.groups.keys().find(|name| !is_name(name) || *name == OTHER) {
             return Err(reason!(
-                BadName,
-                "{name:?}: a group's name must be 1 to 63 of a-z, A-Z, 0-9, '-' and '_', and not `other`"
+                BadName as bad_characters(most = 63, characters = "a-z A-Z 0-9 - _", item = name),
+                "{name:?}: a group's name must be 1 to {most} of a-z, A-Z, 0-9, '-' and '_', and not `other`"
             ));
         }
         if self.groups.is_empty() || self.groups.values().any(Vec::is_empty) {
-            return Err(reason!(Required, "needs `groups`, each with patterns such as \"+4420*\""));
+            return Err(reason!(
+                Required as expects(example = "+4420*"),
+                "needs `groups`, each with patterns such as \"{example}\""
+            ));
         }
         if self.patterns().count() > PATTERNS_MAX {
-            return Err(reason!(BadList, "has more than {PATTERNS_MAX} patterns"));
+            return Err(
+                reason!(BadList as at_most(most = PATTERNS_MAX), "has more than {PATTERNS_MAX} patterns"),
+            );
         }
         let mut seen = BTreeMap::new();
         for (pattern, group) in self.patterns() {
             if !is_pattern(pattern) {
                 return Err(reason!(
-                    BadNumber,
-                    "{group}: {pattern:?} is not a number, a prefix such as \"+4420*\", or `anonymous`"
+                    BadNumber as bad_value(value = pattern, example = "+4420*", item = group),
+                    "{group}: {pattern:?} is not a number, a prefix such as \"{example}\", or `anonymous`"
                 ));
             }
             if let Some(first) = seen.insert(pattern, group).filter(|first| *first != group) {

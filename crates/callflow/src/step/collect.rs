@@ -70,8 +70,8 @@ impl Kind for Collect {
         dtmf_input::check(&self.prompt, self.tries, self.timeout)?;
         if !is_name(&self.name) {
             return Err(reason!(
-                BadName,
-                "`as` must be 1 to 32 of a-z, 0-9 and '_'",
+                BadName as bad_characters(most = 32, characters = "a-z 0-9 _"),
+                "`as` must be 1 to {most} of a-z, 0-9 and '_'",
                 was = "`as` is 1 to 32 of a-z, 0-9 and '_'"
             ));
         }
@@ -80,8 +80,8 @@ impl Kind for Collect {
             Ok(())
         } else {
             Err(reason!(
-                OutOfRange,
-                "`least` and `most` must be 1 to {DIGITS_MAX}, in this order",
+                OutOfRange as out_of_range(least = 1, most = DIGITS_MAX),
+                "`least` and `most` must be {least} to {DIGITS_MAX}, in this order",
                 was = "`least` and `most` are 1 to {DIGITS_MAX}, in this order"
             ))
         }

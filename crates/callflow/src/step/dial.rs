@@ -115,14 +115,18 @@ const TARGETS_MAX: usize = 10;
 pub(super) fn check(targets: usize, ring: Option<Span>) -> Result<(), Reason> {
     if !(1..=TARGETS_MAX).contains(&targets) {
         return Err(reason!(
-            BadList,
+            BadList as bad_number_count(most = TARGETS_MAX),
             "`to` must list 1 to {TARGETS_MAX} numbers",
             was = "`to` names 1 to {TARGETS_MAX} numbers"
         ));
     }
     let is_invalid = |ring: Span| !(Span::seconds(1)..=Span::seconds(600)).contains(&ring);
     if ring.is_some_and(is_invalid) {
-        Err(reason!(OutOfRange, "`ring` must be 1s to 10m", was = "`ring` is 1s to 10m"))
+        Err(reason!(
+            OutOfRange as out_of_range(least = "1s", most = "10m"),
+            "`ring` must be {least} to {most}",
+            was = "`ring` is 1s to 10m"
+        ))
     } else {
         Ok(())
     }
@@ -154,7 +158,11 @@ impl Kind for Dial {
         }
         let is_invalid = |delay: Span| !(Span::seconds(1)..=Span::seconds(120)).contains(&delay);
         if self.delay.is_some_and(is_invalid) {
-            Err(reason!(OutOfRange, "`delay` must be 1s to 2m", was = "`delay` is 1s to 2m"))
+            Err(reason!(
+                OutOfRange as out_of_range(least = "1s", most = "2m"),
+                "`delay` must be {least} to {most}",
+                was = "`delay` is 1s to 2m"
+            ))
         } else {
             Ok(())
         }

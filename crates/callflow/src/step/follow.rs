@@ -71,7 +71,7 @@ impl Kind for Follow {
         super::dial::check(self.to.len(), self.ring)?;
         match self.to.iter().find(|number| !is_number(number)) {
             Some(invalid) => Err(reason!(
-                BadNumber,
+                BadNumber as not_dialable(value = invalid),
                 "{invalid:?} is not a dialable number",
                 was = "{invalid:?} is no number to dial"
             )),

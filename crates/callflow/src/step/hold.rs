@@ -44,13 +44,17 @@ impl Kind for Hold {
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.music.name().is_empty() {
-            return Err(reason!(Required, "no music is named"));
+            return Err(reason!(Required as required, "no music is named"));
         }
         let is_valid = (Span::seconds(1)..=Span::seconds(3_600)).contains(&self.length);
         if is_valid {
             Ok(())
         } else {
-            Err(reason!(OutOfRange, "`for` must be 1s to 1h", was = "`for` is 1s to 1h"))
+            Err(reason!(
+                OutOfRange as out_of_range(least = "1s", most = "1h"),
+                "`for` must be {least} to {most}",
+                was = "`for` is 1s to 1h"
+            ))
         }
     }
 

@@ -78,14 +78,14 @@ impl Kind for Http {
             .unwrap_or_default();
         if host.is_empty() || self.url.len() > URL_MAX || !self.url.bytes().all(|b| b.is_ascii_graphic()) {
             return Err(reason!(
-                BadUrl,
-                "`url` must be an HTTP URL of at most 500 characters, such as https://exams.example/result",
+                BadUrl as expects(example = "https://exams.example/result"),
+                "`url` must be an HTTP URL of at most 500 characters, such as {example}",
                 was = "`url` is nothing like https://exams.example/result"
             ));
         }
         if host.contains('@') {
             return Err(reason!(
-                BadUrl,
+                BadUrl as password_in_url,
                 "`url` must not contain a password, because the API shows it",
                 was = "`url` has a password in it, which would be shown"
             ));
@@ -93,19 +93,26 @@ impl Kind for Http {
         let names = || self.sends.iter().chain(&self.returns);
         if let Some(invalid) = names().find(|name| !is_name(name)) {
             return Err(reason!(
-                BadName,
-                "{invalid:?}: a variable name must be 1 to 32 of a-z, 0-9 and '_'",
+                BadName as bad_characters(most = 32, characters = "a-z 0-9 _", item = invalid),
+                "{invalid:?}: a variable name must be 1 to {most} of a-z, 0-9 and '_'",
                 was = "{invalid:?}: a value's name is 1 to 32 of a-z, 0-9 and '_'"
             ));
         }
         if names().count() > VARIABLES_MAX {
-            return Err(reason!(BadList, "`sends` and `returns` name more than {VARIABLES_MAX} values"));
+            return Err(reason!(
+                BadList as at_most(most = VARIABLES_MAX),
+                "`sends` and `returns` name more than {VARIABLES_MAX} values"
+            ));
         }
         let is_valid = (Span::seconds(1)..=Span::seconds(30)).contains(&self.timeout);
         if is_valid {
             Ok(())
         } else {
-            Err(reason!(OutOfRange, "`timeout` must be 1s to 30s", was = "the timeout is 1s to 30s"))
+            Err(reason!(
+                OutOfRange as out_of_range(least = "1s", most = "30s"),
+                "`timeout` must be {least} to {most}",
+                was = "the timeout is 1s to 30s"
+            ))
         }
     }
 

@@ -4,6 +4,7 @@
 use jiff::civil::{Date, DateTime};
 
 use super::QueueExits;
+use crate::{Message, message};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Lookup {
@@ -53,19 +54,23 @@ impl Lookup {
 
 impl Fact {
     /// The line in a simulation's transcript.
-    pub(crate) fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> Message {
         match self {
-            Fact::NightMode { is_active: true } => "the night mode is on".to_owned(),
-            Fact::NightMode { is_active: false } => "the night mode is off".to_owned(),
+            Fact::NightMode { is_active: true } => message!(night_mode_on, "the night mode is on"),
+            Fact::NightMode { is_active: false } => message!(night_mode_off, "the night mode is off"),
             Fact::Holidays { at, days } => match days.iter().find(|(day, _)| *day == at.date()) {
-                Some((day, name)) => format!("{day} is a holiday: {name}"),
-                None => format!("{} is in no holiday list", at.date()),
+                Some((day, name)) => {
+                    message!(holiday(date = day.to_string(), name), "{day} is a holiday: {name}")
+                }
+                None => message!(no_holiday(date = at.date().to_string()), "{date} is in no holiday list"),
             },
-            Fact::Caller(Some((pattern, _))) => format!("the caller matches {pattern}"),
-            Fact::Caller(None) => "the caller matches no pattern".to_owned(),
-            Fact::Queue { is_full: true, .. } => "no place is free".to_owned(),
-            Fact::Queue { is_unstaffed: true, .. } => "no agent is logged in".to_owned(),
-            Fact::Queue { .. } => "an agent is logged in".to_owned(),
+            Fact::Caller(Some((pattern, _))) => {
+                message!(caller_matches(pattern), "the caller matches {pattern}")
+            }
+            Fact::Caller(None) => message!(caller_matches_none, "the caller matches no pattern"),
+            Fact::Queue { is_full: true, .. } => message!(queue_full, "no place is free"),
+            Fact::Queue { is_unstaffed: true, .. } => message!(queue_unstaffed, "no agent is logged in"),
+            Fact::Queue { .. } => message!(queue_staffed, "an agent is logged in"),
         }
     }
 }

@@ -85,7 +85,7 @@ impl Kind for Menu {
         let is_pin = |choice: &str| choice.len() <= SECRET_DIGITS_MAX && !choice.contains(['*', '#']);
         if self.secret && !choices(then).all(is_pin) {
             return Err(reason!(
-                BadFormat,
+                BadFormat as digits_at_most(most = SECRET_DIGITS_MAX),
                 "a secret choice has up to {SECRET_DIGITS_MAX} digits, and no * or #"
             ));
         }
@@ -94,9 +94,10 @@ impl Kind for Menu {
         }
         let longest = choices(then).map(str::len).max();
         match (self.digits, longest) {
-            (_, None) if !self.direct_dial => {
-                Err(reason!(Required, "the menu has no choice: name one in `then`, such as \"1\""))
-            }
+            (_, None) if !self.direct_dial => Err(reason!(
+                Required as expects(example = "1"),
+                "the menu has no choice: name one in `then`, such as \"{example}\""
+            )),
             (Some(digits), Some(longest)) if usize::try_from(digits).is_ok_and(|digits| digits < longest) => {
                 Err(reason!(OutOfRange, "a choice has {longest} digits, and `digits` allows {digits}"))
             }

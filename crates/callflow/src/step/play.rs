@@ -31,7 +31,11 @@ impl Kind for Play {
     const OUTCOMES: &'static str = "done";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
-        if self.prompt.name().is_empty() { Err(reason!(Required, "no prompt is named")) } else { Ok(()) }
+        if self.prompt.name().is_empty() {
+            Err(reason!(Required as required, "no prompt is named"))
+        } else {
+            Ok(())
+        }
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

@@ -303,9 +303,12 @@ impl Kind for QueueStep {
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.priority > QueueStep::PRIORITY_MAX {
-            return Err(reason!(OutOfRange, "`priority` must be 0 to {}", QueueStep::PRIORITY_MAX));
+            return Err(reason!(
+                OutOfRange as out_of_range(least = 0, most = QueueStep::PRIORITY_MAX),
+                "`priority` must be {least} to {most}"
+            ));
         }
-        if self.queue.is_empty() { Err(reason!(Required, "no queue is named")) } else { Ok(()) }
+        if self.queue.is_empty() { Err(reason!(Required as required, "no queue is named")) } else { Ok(()) }
     }
 
     fn ends_with(&self, outcome: &str) -> bool {

@@ -126,7 +126,7 @@ impl Kind for ConferenceStep {
     const OUTCOMES: &'static str = "full, locked, refused, over";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
-        if self.0.is_empty() { Err(reason!(Required, "no room is named")) } else { Ok(()) }
+        if self.0.is_empty() { Err(reason!(Required as required, "no room is named")) } else { Ok(()) }
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

@@ -51,7 +51,7 @@ impl Kind for Say {
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.text.is_empty() && self.speak.is_empty() {
-            Err(reason!(Required, "`text` is empty"))
+            Err(reason!(Required as required, "`text` is empty"))
         } else {
             Ok(())
         }

@@ -89,14 +89,19 @@ impl Kind for Schedule {
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.open.is_empty() {
-            return Err(reason!(Required, "`open` has no hours, such as \"Mon-Fri 09:00-17:30\""));
+            return Err(reason!(
+                Required as expects(example = "Mon-Fri 09:00-17:30"),
+                "`open` has no hours, such as \"{example}\""
+            ));
         }
         if self.holiday_lists.len() > LISTS_MAX {
-            return Err(reason!(BadList, "has more than {LISTS_MAX} holiday lists"));
+            return Err(
+                reason!(BadList as at_most(most = LISTS_MAX), "has more than {LISTS_MAX} holiday lists"),
+            );
         }
         let longest = self.open.len().max(self.holidays.len());
         if longest > ENTRIES_MAX {
-            Err(reason!(BadList, "has more than {ENTRIES_MAX} lines"))
+            Err(reason!(BadList as at_most(most = ENTRIES_MAX), "has more than {ENTRIES_MAX} lines"))
         } else {
             Ok(())
         }

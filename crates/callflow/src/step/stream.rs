@@ -10,7 +10,7 @@ use tandem_encoding::Record;
 use super::{Action, Event, Kind, ResourceRef, Step, StepSettings};
 use crate::duration::Span;
 use crate::graph::Then;
-use crate::{Reason, reason};
+use crate::{Message, Reason, message, reason};
 
 pub use settings::{Stream, StreamFormat, StreamTracks};
 
@@ -132,15 +132,23 @@ fn dial(number: &str) -> Action {
 }
 
 /// The line of a simulation's transcript, and the update that follows. `outcome` is the one that the bot is to cause.
-pub(crate) fn simulate(stream: &Stream, outcome: Option<&str>) -> (String, StreamUpdate) {
+pub(crate) fn simulate(stream: &Stream, outcome: Option<&str>) -> (Message, StreamUpdate) {
     let url = &stream.url;
     match outcome {
-        Some("failed") => (format!("the stream to {url} is assumed to fail"), StreamUpdate::Failed),
-        _ if stream.listen_only => (format!("{url} listens to the rest of the call"), StreamUpdate::Forked),
-        Some("hangup") => {
-            (format!("the caller talks to the bot {url}, which hangs up"), StreamUpdate::HungUp)
+        Some("failed") => {
+            (message!(stream_fails(url), "the stream to {url} is assumed to fail"), StreamUpdate::Failed)
         }
-        _ => (format!("the caller talks to the bot {url}, which ends the stream"), StreamUpdate::Closed),
+        _ if stream.listen_only => {
+            (message!(stream_listens(url), "{url} listens to the rest of the call"), StreamUpdate::Forked)
+        }
+        Some("hangup") => (
+            message!(talks_to_bot(url), "the caller talks to the bot {url}, which hangs up"),
+            StreamUpdate::HungUp,
+        ),
+        _ => (
+            message!(talks_to_bot(url), "the caller talks to the bot {url}, which ends the stream"),
+            StreamUpdate::Closed,
+        ),
     }
 }
 

@@ -63,7 +63,7 @@ impl Kind for Supervise {
     const OUTCOMES: &'static str = "done";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
-        if self.0.is_empty() { Err(reason!(Required, "no extension is named")) } else { Ok(()) }
+        if self.0.is_empty() { Err(reason!(Required as required, "no extension is named")) } else { Ok(()) }
     }
 
     fn numbers(&self) -> &[String] {

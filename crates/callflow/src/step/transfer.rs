@@ -52,10 +52,9 @@ impl Kind for Transfer {
             Ok(())
         } else {
             Err(reason!(
-                BadNumber,
-                "{:?} is not a dialable number",
-                was = "{:?} is no number to dial",
-                self.to
+                BadNumber as not_dialable(value = self.to),
+                "{value:?} is not a dialable number",
+                was = "{value:?} is no number to dial"
             ))
         }
     }

@@ -82,12 +82,16 @@ impl Kind for Voicemail {
             ));
         }
         if self.greeting.name().is_empty() {
-            return Err(reason!(Required, "the greeting is empty"));
+            return Err(reason!(Required as required, "the greeting is empty"));
         }
         if (Span::seconds(5)..=Span::seconds(3_600)).contains(&self.longest) {
             return Ok(());
         }
-        Err(reason!(OutOfRange, "`longest` must be 5s to 1h", was = "`longest` is 5s to 1h"))
+        Err(reason!(
+            OutOfRange as out_of_range(least = "5s", most = "1h"),
+            "`longest` must be {least} to {most}",
+            was = "`longest` is 5s to 1h"
+        ))
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

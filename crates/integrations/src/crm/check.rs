@@ -47,7 +47,10 @@ pub fn check_connection(crm: &Crm, template: &CrmTemplate) -> Result<(), Validat
     if crm.url.is_empty() && template.url.is_empty() {
         return Err(invalid(
             "url",
-            reason!(Required, "is missing; give the CRM's address, such as https://crm.example.com"),
+            reason!(
+                Required as expects(example = "https://crm.example.com"),
+                "is missing; give the CRM's address, such as {example}"
+            ),
         ));
     }
     check_values("parameters", &crm.parameters.keys().collect::<Vec<_>>(), template)?;

@@ -11,7 +11,7 @@ use tandem_state::config::{
 };
 use tandem_state::emergency::setup;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
-use tandem_state::{ClusterTime, State, TenantId};
+use tandem_state::{ClusterTime, Message, State, TenantId};
 
 use super::hash;
 use crate::{Error, Options};
@@ -248,7 +248,7 @@ impl Draft {
             .map(|(id, _)| [references.dangling(id), setup::clashes(&self.finished, id)].concat());
         let trunks = lists.remove(&List::Trunks).unwrap_or_default();
         own.extend(lists.into_iter().map(|(list, values)| (list.key().to_owned(), values.into())));
-        Ok(Finished { tenant: own.into(), trunks, warnings: warnings.unwrap_or_default() })
+        Ok(Finished { tenant: own.into(), trunks, warnings: Message::texts(&warnings.unwrap_or_default()) })
     }
 
     fn applied(&self, state: &State, mut lists: Vec<(List, Value)>) -> Result<State, String> {

@@ -1,9 +1,10 @@
 //! Signed amounts as banks write them: `1.234,56`, `-1,234.56`, `(12.00)`, `1'234.50 CHF`, `12.00 DR`.
 
+use tandem_state::Message;
 use tandem_state::billing::currency::decimals;
 use tandem_state::billing::money::Money;
 
-use crate::decimal::AMBIGUOUS;
+use crate::decimal::ambiguous;
 use crate::layout::Words;
 
 const NOT_AN_AMOUNT: &str = "is not an amount such as 28.45";
@@ -55,18 +56,18 @@ pub(super) fn is_negative(cell: &str) -> Option<bool> {
 }
 
 /// Parses a cell of a file whose decimal mark is `mark`, if that is known.
-pub(super) fn parse(cell: &str, mark: Option<char>, currency: &str) -> Result<Money, &'static str> {
+pub(super) fn parse(cell: &str, mark: Option<char>, currency: &str) -> Result<Money, Message> {
     let (number, is_negative) = split(cell).ok_or(NOT_AN_AMOUNT)?;
     let (mark, separator) = match (mark, number.contains(','), number.contains('.')) {
         (Some(','), ..) => (',', '.'),
         (Some(_), ..) | (None, false, false) => ('.', ','),
         (None, true, _) if decimals(currency) == 0 => ('.', ','),
         (None, false, true) if decimals(currency) == 0 => (',', '.'),
-        (None, ..) => return Err(AMBIGUOUS),
+        (None, ..) => return Err(ambiguous()),
     };
     let (whole, places) = number.split_once(mark).unwrap_or((number.as_str(), "0"));
     if whole.rsplit_once(separator).is_some_and(|(_, group)| group.len() != 3) {
-        return Err(NOT_AN_AMOUNT);
+        return Err(NOT_AN_AMOUNT.into());
     }
     let amount: Money =
         format!("{}.{places}", whole.replace(separator, "")).parse().map_err(|_| NOT_AN_AMOUNT)?;
@@ -97,8 +98,8 @@ mod tests {
 
     #[test]
     fn an_amount_that_can_be_read_in_two_ways_is_refused() {
-        assert_eq!(parse("1,000", revealed_mark("1,000"), "EUR"), Err(AMBIGUOUS));
+        assert_eq!(parse("1,000", revealed_mark("1,000"), "EUR"), Err(ambiguous()));
         assert_eq!(parse("1,000", None, "JPY"), Ok(Money(1_000_000_000)));
-        assert_eq!(parse("12,50", Some('.'), "EUR"), Err(NOT_AN_AMOUNT));
+        assert_eq!(parse("12,50", Some('.'), "EUR"), Err(NOT_AN_AMOUNT.into()));
     }
 }

@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use jiff::civil::Date;
 
+use tandem_state::Message;
+
 use super::amount::{self, DIRECTIONS};
 use crate::layout::{Doubt, Layout, Role, SKIP, Schema, Words, is_among};
 use crate::rates::currency;
@@ -161,7 +163,7 @@ pub(super) fn fits(field: Field, cell: &str) -> bool {
 }
 
 /// Completes the roles of the columns, and checks that a date and an amount can be read.
-pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), String> {
+pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), Message> {
     if sheet.header.is_none() {
         sheet.infer(Field::Date, |all, at| all.has_only(at, SCHEMA.is_data));
         if !sheet.has(Field::Credit) {
@@ -201,7 +203,7 @@ fn find_direction(sheet: &mut Sheet<'_>) {
     }
 }
 
-fn find_texts(sheet: &mut Sheet<'_>) -> Result<(), String> {
+fn find_texts(sheet: &mut Sheet<'_>) -> Result<(), Message> {
     let is_text = |column: &usize| {
         let header = (SCHEMA.normalize)(sheet.header_of(*column));
         let name = header.trim_end_matches(|c: char| c.is_ascii_digit());

@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 
 use jiff::civil::Date;
 use tandem_state::billing::money::Money;
+use tandem_state::{Message, message};
 
 use super::columns::{Field, Sheet, day};
 use super::{amount, is_currency};
 use crate::decimal;
 use crate::rates::currency;
 use crate::rates::date::{self, Order};
+use crate::{Answer, advise};
 
 /// The signs that leave no doubt, although a part of them does.
 const SIGNS: [(&str, &str); 3] = [("Fr.", "CHF"), ("C$", "CAD"), ("A$", "AUD")];
@@ -29,14 +31,14 @@ pub(super) struct Format {
 
 impl Format {
     /// `given` is the currency that the user expects, or empty.
-    pub(super) fn of(sheet: &Sheet<'_>, given: &str) -> Result<Format, String> {
+    pub(super) fn of(sheet: &Sheet<'_>, given: &str) -> Result<Format, Message> {
         let cells = |fields: &[Field]| -> Vec<&str> {
             fields.iter().filter_map(|field| sheet.column(*field)).flat_map(|at| sheet.values(at)).collect()
         };
         let order = match sheet.mapping.get("date_order") {
             Some("dmy") => Some(Order::DayFirst),
             Some("mdy") => Some(Order::MonthFirst),
-            Some(_) => return Err("date_order must be dmy or mdy".to_owned()),
+            Some(_) => return Err("date_order must be dmy or mdy".into()),
             None => cells(&[Field::Date, Field::ValueDate]).into_iter().find_map(date::revealed_order),
         };
         let (amounts, headers) = (cells(&AMOUNTS), AMOUNTS.map(|field| sheet.label_of(field)));
@@ -59,7 +61,7 @@ impl Format {
             }
             (true, false) => only_currency(&titled, given)?,
             (true, true) if given.is_empty() => {
-                return Err("the file states no currency; give it, as in --currency EUR".to_owned());
+                return Err("the file states no currency; give it, as in --currency EUR".into());
             }
             (true, true) => given,
         };
@@ -67,42 +69,51 @@ impl Format {
         Ok(Format { order, mark, in_cents, currency: currency.to_owned(), is_stated })
     }
 
-    pub(super) fn note(&self, sheet: &Sheet<'_>) -> Option<String> {
+    pub(super) fn note(&self, sheet: &Sheet<'_>) -> Option<Message> {
         let is_assumed = !self.is_stated && !sheet.has(Field::Currency);
-        is_assumed
-            .then(|| format!("the file states no currency, so its amounts are read as {}", self.currency))
+        is_assumed.then(|| {
+            message!(
+                currency_assumed,
+                "the file states no currency, so its amounts are read as {}",
+                self.currency
+            )
+        })
     }
 
     /// The currency of a row that has this cell in the column of currencies.
-    pub(super) fn currency<'a>(&'a self, cell: &'a str) -> Result<&'a str, &'static str> {
+    pub(super) fn currency<'a>(&'a self, cell: &'a str) -> Result<&'a str, Message> {
         let names = BTreeSet::from_iter(names_in(cell).chain(is_currency(cell).then_some(cell)));
         match only_currency(&names, &self.currency).ok().filter(|_| !names.is_empty()) {
             _ if cell.is_empty() && !self.currency.is_empty() => Ok(&self.currency),
-            None => Err("is not a currency code such as EUR"),
-            Some(own) if self.is_stated && !own.eq_ignore_ascii_case(&self.currency) => Err(
-                "differs from the currency in the amount's header; if that is right, skip this column with \
-                 --map ignore",
-            ),
+            None => Err("is not a currency code such as EUR".into()),
+            Some(own) if self.is_stated && !own.eq_ignore_ascii_case(&self.currency) => Err(advise!(
+                message!(currency_differs, "differs from the currency in the amount's header"),
+                "; if that is right, skip this column with {}",
+                Answer::open("ignore", "")
+            )),
             Some(own) => Ok(own),
         }
     }
 
     /// Zero for an empty cell.
-    pub(super) fn amount(&self, cell: &str, currency: &str) -> Result<Money, &'static str> {
+    pub(super) fn amount(&self, cell: &str, currency: &str) -> Result<Money, Message> {
         let written =
             if ["", "-"].contains(&cell) { Money(0) } else { amount::parse(cell, self.mark, currency)? };
         Ok(if self.in_cents { Money(written.0 / 100) } else { written })
     }
 
     /// `None` for an empty cell.
-    pub(super) fn date(&self, cell: &str) -> Result<Option<Date>, &'static str> {
+    pub(super) fn date(&self, cell: &str) -> Result<Option<Date>, Message> {
         let found = day(cell, self.order.unwrap_or(Order::DayFirst));
         match found {
             _ if cell.is_empty() => Ok(None),
-            None => Err("is not a date such as 2026-01-15"),
-            Some(_) if self.order.is_none() && day(cell, Order::MonthFirst) != found => {
-                Err("may have the day or the month first; use --map date_order=dmy or --map date_order=mdy")
-            }
+            None => Err("is not a date such as 2026-01-15".into()),
+            Some(_) if self.order.is_none() && day(cell, Order::MonthFirst) != found => Err(advise!(
+                message!(unclear_date, "may have the day or the month first"),
+                "; use {} or {}",
+                Answer::word("date_order", "dmy"),
+                Answer::word("date_order", "mdy")
+            )),
             Some(_) => Ok(found),
         }
     }
@@ -117,18 +128,19 @@ fn names_in(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The currency that all these names can mean. The user's decides between several, as for `$` and `kr`.
-fn only_currency<'a>(names: &BTreeSet<&'a str>, given: &'a str) -> Result<&'a str, String> {
+fn only_currency<'a>(names: &BTreeSet<&'a str>, given: &'a str) -> Result<&'a str, Message> {
     let meanings = |name: &&'a str| currency::meanings(name).unwrap_or(name).split(' ');
     let is_meant =
         |code: &&str| names.iter().all(|name| meanings(name).any(|one| one.eq_ignore_ascii_case(code)));
     let possible: Vec<&str> = names.first().into_iter().flat_map(meanings).filter(is_meant).collect();
     match possible.as_slice() {
-        [] => Err("the amounts have several currencies; import one at a time".to_owned()),
+        [] => Err("the amounts have several currencies; import one at a time".into()),
         [only] => Ok(only),
         several if several.iter().any(|one| one.eq_ignore_ascii_case(given)) => Ok(given),
         [first, ..] => {
             let sign = names.first().unwrap_or(&"");
-            Err(format!("{sign:?} can mean several currencies; give the right one, as in --currency {first}"))
+            Err(format!("{sign:?} can mean several currencies; give the right one, as in --currency {first}")
+                .into())
         }
     }
 }

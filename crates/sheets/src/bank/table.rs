@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::bank::BankCredit;
+use tandem_state::{Message, message};
 
 use super::amount::DIRECTIONS;
 use super::columns::{self, Field, SCHEMA, STATUSES, Sheet};
@@ -14,6 +15,7 @@ use crate::layout::{Layout, Role, is_among};
 use crate::mapping::Mapping;
 use crate::report::RowNotes;
 use crate::table::{Limits, Row};
+use crate::{Answer, advise};
 
 /// The starts of the texts of rows that state a balance.
 const BALANCES: [&str; 9] = [
@@ -34,10 +36,10 @@ const REVERSING: &str = "storno stornierung rückbuchung rueckbuchung rücküber
     reversal reversed return returned recall chargeback stornering terugboeking extourne devolución";
 
 /// The field of an invalid cell, and why it is invalid.
-type Fault = (Field, String);
+type Fault = (Field, Message);
 
-fn fault(field: Field) -> impl Fn(&str) -> Fault {
-    move |cause| (field, cause.to_owned())
+fn fault<E: Into<Message>>(field: Field) -> impl Fn(E) -> Fault {
+    move |cause| (field, cause.into())
 }
 
 pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<Statement, ImportError> {
@@ -66,7 +68,7 @@ pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<St
             notes.add("rows under a heading for pending transactions are left out", line);
             reader.statement.pending += 1;
         } else if let Err((field, cause)) = reader.add(row) {
-            errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), &cause);
+            errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), cause);
         }
     }
     errors.check()?;
@@ -189,9 +191,11 @@ impl<'a> RowReader<'a, '_> {
             None if mark == "-" || amount <= Money(0) => Ok(outgoing(amount)),
             None if !mark.is_empty() => Err((Field::Direction, DIRECTIONS.question(mark))),
             // Some banks mark only their credits, and others only their debits.
-            None if self.marks_credits => {
-                Err(fault(Field::Direction)("is empty; say what that means, as in --map outgoing=\"\""))
-            }
+            None if self.marks_credits => Err(fault(Field::Direction)(advise!(
+                message!(required, "is empty"),
+                "; say what that means, as in {}",
+                Answer::text("outgoing", "")
+            ))),
             None => Ok(amount),
         }
     }
@@ -204,8 +208,12 @@ impl<'a> RowReader<'a, '_> {
         let Some(((earlier, before), after)) = last.zip(balance) else { return Ok(()) };
         let explains = |step: Money| step == amount || step == earlier.negated();
         if explains(before.minus(after)) && !explains(after.minus(before)) {
-            let cause = "contradicts the sign of the amounts; map the column of marks with --map direction=COLUMN, or \
-                skip this one with --map ignore";
+            let cause = advise!(
+                message!(signs_contradicted, "contradicts the sign of the amounts"),
+                "; map the column of marks with {}, or skip this one with {}",
+                Answer::open("direction", "COLUMN"),
+                Answer::open("ignore", "")
+            );
             return Err(fault(Field::Balance)(cause));
         }
         Ok(())

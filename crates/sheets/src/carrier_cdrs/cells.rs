@@ -6,8 +6,8 @@ use std::num::NonZeroU64;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use tandem_state::ClusterTime;
 use tandem_state::billing::money::Money;
+use tandem_state::{ClusterTime, Message, message};
 
 use super::{BilledCall, Field, STATUSES, Sheet, UTC};
 use crate::decimal;
@@ -15,6 +15,7 @@ use crate::errors::excerpt;
 use crate::rates::date::{self, Bound, Order};
 use crate::rates::{amount, currency};
 use crate::table::Row;
+use crate::{Answer, advise};
 
 /// The most digits of a short code, such as an emergency number. It has no country.
 const SHORT_CODE_MAX: usize = 6;
@@ -80,16 +81,20 @@ impl<'a> Formats<'a> {
         sheet: &Sheet<'a>,
         currency: &'a str,
         zone: &'a TimeZone,
-    ) -> Result<Formats<'a>, String> {
+    ) -> Result<Formats<'a>, Message> {
         let mapping = sheet.mapping;
         let country = mapping.get("country").unwrap_or_default().trim_start_matches('+');
         if country.len() > 3 || !country.bytes().all(|byte| byte.is_ascii_digit()) {
-            return Err(format!("country must be a calling code such as 44, not {:?}", excerpt(country)));
+            return Err(
+                format!("country must be a calling code such as 44, not {:?}", excerpt(country)).into()
+            );
         }
         let header = sheet.label_of(Field::Price);
         let in_cents = currency::is_in_cents(mapping, &header)?;
         if let Some(other) = currency::named_in(&header).find(|name| !currency::means(name, currency)) {
-            return Err(format!("the prices are in {other}, but the trunk's rate deck is in {currency}"));
+            return Err(
+                format!("the prices are in {other}, but the trunk's rate deck is in {currency}").into()
+            );
         }
         let prices = || sheet.rows.iter().map(|row| sheet.cell(*row, Field::Price));
         let has_decimal_comma = prices().any(amount::shows_decimal_comma);
@@ -122,12 +127,12 @@ impl<'a> Formats<'a> {
         &self,
         sheet: &Sheet<'a>,
         row: Row<'a>,
-    ) -> Result<Option<BilledCall>, (Field, String)> {
+    ) -> Result<Option<BilledCall>, (Field, Message)> {
         let cell = |field: Field| sheet.cell(row, field);
-        let fault = |field: Field, cause: &str| (field, cause.to_owned());
+        let fault = |field: Field, cause: &str| (field, Message::from(cause));
         let (length, unit_ms) = self.length;
         let written =
-            decimal::without_groups(cell(length), self.decimal_mark).map_err(|cause| fault(length, cause))?;
+            decimal::without_groups(cell(length), self.decimal_mark).map_err(|cause| (length, cause))?;
         let seconds = duration(&written, unit_ms)
             .ok_or_else(|| fault(length, "is not a duration such as 65 or 0:01:05"))?;
         let price = self.price(cell(Field::Price)).map_err(|cause| (Field::Price, cause))?;
@@ -144,10 +149,10 @@ impl<'a> Formats<'a> {
         if !named.is_empty() && !own.is_empty() && !currency::means(named, own) {
             return Err((
                 Field::Currency,
-                format!("differs from the currency of the trunk's rate deck, {own}"),
+                format!("differs from the currency of the trunk's rate deck, {own}").into(),
             ));
         }
-        let to = self.number(cell(Field::To)).map_err(|cause| fault(Field::To, cause))?;
+        let to = self.number(cell(Field::To)).map_err(|cause| (Field::To, cause))?;
         let when = if sheet.has(Field::Start) { Field::Start } else { Field::Date };
         let (time, repeat_min) =
             self.time(cell(Field::Date), cell(Field::Start)).ok_or_else(|| fault(when, NOT_A_TIME))?;
@@ -155,14 +160,14 @@ impl<'a> Formats<'a> {
         Ok(Some(BilledCall { line: row.line(), to, time, repeat_min, seconds, price, call_id }))
     }
 
-    fn price(&self, cell: &str) -> Result<Money, String> {
+    fn price(&self, cell: &str) -> Result<Money, Message> {
         match cell.strip_prefix('-').filter(|_| self.is_negated).unwrap_or(cell) {
             "" => Ok(Money(0)),
             cell => amount::parse(cell, self.amounts).map(|(price, _)| price),
         }
     }
 
-    fn number(&self, cell: &str) -> Result<Number, &'static str> {
+    fn number(&self, cell: &str) -> Result<Number, Message> {
         let user = cell.split_once(':').map_or(cell, |(_, rest)| rest);
         let user = user.split(['@', ';']).next().unwrap_or(user);
         let user = user.strip_prefix(self.strip).unwrap_or(user);
@@ -171,7 +176,7 @@ impl<'a> Formats<'a> {
             other => Cow::Owned(other.chars().filter(char::is_ascii_digit).collect()),
         };
         if digits.is_empty() || !user.chars().all(|c| c.is_ascii_digit() || "+-()./' ".contains(c)) {
-            return Err("is not a phone number; a spreadsheet must keep numbers as text");
+            return Err("is not a phone number; a spreadsheet must keep numbers as text".into());
         }
         if user.contains('+') || digits.len() <= SHORT_CODE_MAX {
             return Ok(Number::of(&digits));
@@ -182,7 +187,11 @@ impl<'a> Formats<'a> {
             return Ok(Number::of(international));
         }
         match (self.country, digits.strip_prefix('0')) {
-            ("", Some(_)) => Err("is a national number; give its calling code, as in --map country=44"),
+            ("", Some(_)) => Err(advise!(
+                message!(national_number, "is a national number"),
+                "; give its calling code, as in {}",
+                Answer::open("country", "44")
+            )),
             // Italian numbers keep their zero.
             ("39", Some(_)) => Ok(Number::of(&format!("39{digits}"))),
             (country, Some(national)) => Ok(Number::of(&format!("{country}{national}"))),
@@ -237,7 +246,7 @@ fn unix_time(text: &str) -> Option<ClusterTime> {
     }
 }
 
-fn date_order(sheet: &Sheet<'_>) -> Result<Order, String> {
+fn date_order(sheet: &Sheet<'_>) -> Result<Order, Message> {
     let columns = [Field::Date, Field::Start].into_iter().filter_map(|field| sheet.column(field));
     let mut cells = columns.flat_map(|column| sheet.values(column));
     let is_ambiguous = |cell: &str| {
@@ -249,16 +258,19 @@ fn date_order(sheet: &Sheet<'_>) -> Result<Order, String> {
     let revealed = match sheet.mapping.get("dates") {
         Some("dmy") => Some(Order::DayFirst),
         Some("mdy") => Some(Order::MonthFirst),
-        Some(other) => return Err(format!("dates must be dmy or mdy, not {:?}", excerpt(other))),
+        Some(other) => return Err(format!("dates must be dmy or mdy, not {:?}", excerpt(other)).into()),
         None => cells.find_map(|cell| {
             has_ambiguous = has_ambiguous || is_ambiguous(cell);
             date::revealed_order(cell)
         }),
     };
     match revealed {
-        None if has_ambiguous => {
-            Err("the dates can be read in two ways; use --map dates=dmy or --map dates=mdy".to_owned())
-        }
+        None if has_ambiguous => Err(advise!(
+            message!(unclear_date, "the dates can be read in two ways"),
+            "; use {} or {}",
+            Answer::word("dates", "dmy"),
+            Answer::word("dates", "mdy")
+        )),
         order => Ok(order.unwrap_or(Order::DayFirst)),
     }
 }

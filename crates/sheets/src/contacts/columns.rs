@@ -1,5 +1,6 @@
 //! Reads contacts from a table. The headers tell the columns' meaning, in English, German, French or Spanish.
 
+use tandem_state::Message;
 use tandem_state::crm::PhoneLabel;
 
 use super::{Entry, label_of};
@@ -87,7 +88,7 @@ fn header(table: &Table) -> Option<(usize, Vec<Column>)> {
 }
 
 /// The entries of a table, and notes on the sheets that were not read.
-pub(super) fn read(bytes: &[u8]) -> Result<(Vec<Entry>, Vec<String>), String> {
+pub(super) fn read(bytes: &[u8]) -> Result<(Vec<Entry>, Vec<Message>), Message> {
     let fit = |table: &Table| {
         header(table).map_or(0, |(_, all)| all.iter().filter(|one| **one != Column::Other).count())
     };

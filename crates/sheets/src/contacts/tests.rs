@@ -55,7 +55,10 @@ fn each_omission_is_named_and_a_useless_file_is_refused() {
         "the extension after a number is left out: Ann (101 x5)",
         "invalid e-mail addresses are left out: Ann",
     ];
-    assert_eq!((list.contacts.len(), list.skipped, list.notes), (1, 2, notes.map(str::to_owned).to_vec()));
+    assert_eq!(
+        (list.contacts.len(), list.skipped, tandem_state::Message::texts(&list.notes)),
+        (1, 2, notes.map(str::to_owned).to_vec())
+    );
     assert!(read(b"Ann,101\n").unwrap_err().to_string().contains("no header row"));
     assert!(read(b"BEGIN:VCARD\nFN:Ann\nEND:VCARD\n").unwrap_err().to_string().contains("no contact"));
 }
@@ -115,7 +118,10 @@ fn numbers_that_cannot_be_told_apart_are_named_and_not_joined() {
     for cell in ["020 7946 0011/12", "020 7946 0013 7946 0014"] {
         let list = read(format!("Name,Phone,Mobile\nAnn,{cell},101\n").as_bytes()).unwrap();
         assert_eq!(list.contacts.iter().map(show).collect::<Vec<_>>(), ["Ann|||Mobile 101"]);
-        assert_eq!(list.notes, [format!("numbers that cannot be dialled are left out: Ann ({cell})")]);
+        assert_eq!(
+            tandem_state::Message::texts(&list.notes),
+            [format!("numbers that cannot be dialled are left out: Ann ({cell})")]
+        );
     }
 }
 

@@ -1,13 +1,19 @@
 //! The rule that all imports share: what is not understood, and could change a result, stops the import with a question
 //! that a mapping can answer.
 
+use tandem_state::{Message, message};
+
 use super::{Layout, Role, SKIP};
-use crate::errors::{ImportError, LISTED_MAX, excerpt};
+use crate::errors::{ImportError, LISTED_MAX, excerpt, in_cell};
 use crate::table::Row;
+use crate::{Answer, advise};
 
 /// The starts of the texts that a spreadsheet shows in place of a value.
 const ERROR_CELLS: [&str; 12] =
     ["#DIV/0", "#N/A", "#NAME", "#NULL", "#NUM", "#REF", "#VALUE", "#WERT", "#BEZUG", "#NV", "####", "Err:5"];
+
+/// In place of a field: the column names the unit of the calls' lengths.
+pub(crate) const UNIT: &str = "unit of lengths";
 
 /// A reason not to leave a column unread.
 pub(crate) struct Doubt<'a> {
@@ -15,7 +21,7 @@ pub(crate) struct Doubt<'a> {
     pub(crate) row: Row<'a>,
     /// Continues "could change".
     pub(crate) subject: &'static str,
-    /// The field that would read the column, [`SKIP`], or advice in words.
+    /// The field that would read the column, [`SKIP`] or [`UNIT`].
     pub(crate) field: &'static str,
 }
 
@@ -24,21 +30,31 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
     pub(crate) fn questions(
         &self,
         doubt: impl Fn(usize) -> Option<Doubt<'a>>,
-    ) -> impl Iterator<Item = String> {
+    ) -> impl Iterator<Item = Message> {
         // Cells beyond the header are a fault of their row.
         let width = self.header.and_then(Row::fields).unwrap_or(usize::MAX);
         let questions = self.unknown().filter(move |column| *column < width).filter_map(move |column| {
             let (Doubt { row, subject, field }, label) = (doubt(column)?, self.label(column));
             let (line, cell) = (row.line(), excerpt(row.cell(column)));
-            let answer = match field {
-                SKIP => format!("leave out such rows with --map {SKIP}={:?}", format!("{label}:{cell}")),
-                advice if advice.contains(' ') => advice.to_owned(),
-                _ => format!("map it with --map {field}={label:?}"),
+            let question = message!(
+                unread_column(label, at_line = line, value = cell),
+                "the column {label:?} is not read but could change {subject} (line {line}: {cell:?})"
+            );
+            let question = match field {
+                SKIP => advise!(
+                    question,
+                    "; leave out such rows with {}",
+                    Answer::text(SKIP, &format!("{label}:{cell}"))
+                ),
+                UNIT => advise!(
+                    question,
+                    "; say what the lengths are in, as in {} or {}",
+                    Answer::open("minutes", "COLUMN"),
+                    Answer::open("seconds", "COLUMN")
+                ),
+                _ => advise!(question, "; map it with {}", Answer::text(field, &label)),
             };
-            Some(format!(
-                "the column {label:?} is not read but could change {subject} (line {line}: {cell:?}); {answer}, or \
-                 skip it with --map ignore={label:?}"
-            ))
+            Some(advise!(question, ", or skip it with {}", Answer::text("ignore", &label)))
         });
         questions.take(LISTED_MAX)
     }
@@ -52,9 +68,14 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         let errors = read.filter_map(|(column, _)| {
             let row = self.first_with(column, is_error)?;
             let (line, label, cell) = (row.line(), self.label(column), excerpt(row.cell(column)));
-            Some(format!("line {line}, column {label}: {cell:?} is a spreadsheet's error; correct the cell"))
+            Some(in_cell(
+                line,
+                &label,
+                cell,
+                message!(error_cell, "is a spreadsheet's error; correct the cell"),
+            ))
         });
-        let all: Vec<String> = errors.chain(self.questions(doubt)).collect();
+        let all: Vec<Message> = errors.chain(self.questions(doubt)).collect();
         if all.is_empty() { Ok(()) } else { Err(ImportError(all)) }
     }
 
@@ -110,8 +131,13 @@ impl Words {
     }
 
     /// Continues a sentence about a word that has neither meaning.
-    pub(crate) fn question(&self, cell: &str) -> String {
+    pub(crate) fn question(&self, cell: &str) -> Message {
         let ([(one, _), (other, _)], word) = (self.0, excerpt(cell));
-        format!("is an unknown word; use --map {one}={word:?} or --map {other}={word:?}")
+        advise!(
+            message!(unknown_word, "is an unknown word"),
+            "; use {} or {}",
+            Answer::text(one, word),
+            Answer::text(other, word)
+        )
     }
 }

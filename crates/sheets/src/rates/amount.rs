@@ -1,8 +1,10 @@
 //! Amounts as sheets write them: `0,014`, `£ 0.014`, `.014`, `1.4E-02`. Parsing is exact and uses no floats.
 
 use tandem_state::billing::money::Money;
+use tandem_state::{Message, message};
 
 use super::currency;
+use crate::{Answer, advise};
 
 pub(super) const NOT_AN_AMOUNT: &str = "is not an amount such as 0.012";
 
@@ -56,19 +58,25 @@ fn may_be_thousands(number: &str) -> bool {
 }
 
 /// Parses an amount, and tells whether it was rounded to six decimal places.
-pub(crate) fn parse(cell: &str, format: Format<'_>) -> Result<(Money, bool), String> {
+pub(crate) fn parse(cell: &str, format: Format<'_>) -> Result<(Money, bool), Message> {
     let (number, units) = split(cell).ok_or(NOT_AN_AMOUNT)?;
     for unit in units.into_iter().filter(|unit| !unit.is_empty() && !currency::means(unit, format.currency)) {
         match currency::meanings(unit) {
-            Some(_) => return Err(format!("differs from the deck's currency, {}", format.currency)),
-            None if unit == "%" => return Err("is a percentage; write or format it as an amount".to_owned()),
-            None if !currency::is_hundredth(unit) => return Err(NOT_AN_AMOUNT.to_owned()),
+            Some(_) => return Err(format!("differs from the deck's currency, {}", format.currency).into()),
+            None if unit == "%" => return Err("is a percentage; write or format it as an amount".into()),
+            None if !currency::is_hundredth(unit) => return Err(NOT_AN_AMOUNT.into()),
             None if format.in_cents => {}
-            None => return Err("is in cents or pence; if all prices are, use --map unit=cents".to_owned()),
+            None => {
+                return Err(advise!(
+                    message!(unclear_unit, "is in cents or pence"),
+                    "; if all prices are, use {}",
+                    Answer::word("unit", "cents")
+                ));
+            }
         }
     }
     if number.starts_with('-') {
-        return Err("is negative".to_owned());
+        return Err("is negative".into());
     }
     let is_whole = format.has_marked_cents && !shows_cents(cell) && units.iter().any(|unit| !unit.is_empty());
     Ok(millionths(number, format.has_decimal_comma, if format.in_cents && !is_whole { -2 } else { 0 })?)

@@ -2,10 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use tandem_state::{Message, message};
+
 use super::{amount, currency, prefix, prices};
+use crate::errors::in_cell;
 use crate::errors::{Examples, excerpt};
 use crate::layout::{Layout, Role, Schema};
 use crate::table::Row;
+use crate::{Answer, advise};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Field {
@@ -169,7 +173,7 @@ fn normalize(header: &str) -> String {
 }
 
 /// Completes the roles of the columns, and checks that a prefix and a price can be read.
-pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), String> {
+pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), Message> {
     leave_out_totals(sheet);
     if sheet.header.is_none() {
         sheet.infer(Field::Prefix, |sheet, column| sheet.values(column).any(prefix::is_prefix));
@@ -182,7 +186,7 @@ pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), String> {
         return Err(sheet.missing("per_minute"));
     }
     if sheet.rows.is_empty() {
-        return Err("the file has no rows".to_owned());
+        return Err(message!(no_rows, "the file has no rows"));
     }
     if sheet.mapping.get("per_minute").is_some() && sheet.mapping.get("new_rate").is_none() {
         reassign(sheet, Field::NewRate, Role::Skipped);
@@ -214,7 +218,7 @@ fn leave_out_totals(sheet: &mut Sheet<'_>) {
         }
         !is_total
     });
-    sheet.notes.extend((totals.count > 0).then(|| format!("rows of totals are left out: {totals}")));
+    sheet.notes.extend(totals.after(message!(rows_noted, "rows of totals are left out")));
 }
 
 /// Reads the destinations' names from a column that has no other use, and that cannot change a price.
@@ -238,13 +242,11 @@ fn reassign(sheet: &mut Sheet<'_>, field: Field, role: Role<Field>) {
 }
 
 /// Decides which columns make up the prefix.
-fn settle_prefix(sheet: &mut Sheet<'_>) -> Result<(), String> {
+fn settle_prefix(sheet: &mut Sheet<'_>) -> Result<(), Message> {
     settle_north_american(sheet)?;
     if let Some(country) = sheet.column(Field::Country) {
         if normalize(sheet.header_of(country)) == "npa" {
-            return Err(
-                "an NPA is not a country code; Tandem puts +1 before the fields npa and nxx".to_owned()
-            );
+            return Err("an NPA is not a country code; Tandem puts +1 before the fields npa and nxx".into());
         }
         if sheet.has(Field::Prefix) && !sheet.values(country).any(prefix::is_prefix) {
             sheet.assign(country, Role::Skipped);
@@ -271,7 +273,7 @@ fn settle_prefix(sheet: &mut Sheet<'_>) -> Result<(), String> {
 }
 
 /// US carriers write the area code and the exchange, without the country code, under headers such as `Prefix`.
-fn settle_north_american(sheet: &mut Sheet<'_>) -> Result<(), String> {
+fn settle_north_american(sheet: &mut Sheet<'_>) -> Result<(), Message> {
     /// Fewer codes may well be six digits each in an international sheet.
     const TELLING_ROWS: usize = 20;
     let is_alone = !sheet.has(Field::Country) && !sheet.has(Field::Npa);
@@ -284,7 +286,9 @@ fn settle_north_american(sheet: &mut Sheet<'_>) -> Result<(), String> {
     let label = sheet.label(column);
     if [Field::Interstate, Field::Intrastate, Field::Jurisdiction].into_iter().any(|field| sheet.has(field)) {
         sheet.assign(column, Role::Read(Field::Npa));
-        sheet.notes.push(format!("the sheet has prices by US jurisdiction, so +1 is put before {label:?}"));
+        sheet
+            .notes
+            .push(format!("the sheet has prices by US jurisdiction, so +1 is put before {label:?}").into());
         return Ok(());
     }
     let is_exchange =
@@ -294,16 +298,18 @@ fn settle_north_american(sheet: &mut Sheet<'_>) -> Result<(), String> {
         && sheet.has_only(column, is_exchange)
         && sheet.mapping.get("prefix").is_none()
     {
-        return Err(format!(
-            "{label:?} may hold North American codes without +1; if it does, use --map npa={label:?}, and otherwise \
-             --map prefix={label:?}"
+        return Err(advise!(
+            message!(unclear_column(label), "{label:?} may hold North American codes without +1"),
+            "; if it does, use {}, and otherwise {}",
+            Answer::text("npa", &label),
+            Answer::text("prefix", &label)
         ));
     }
     Ok(())
 }
 
 /// Next to a country code, a column such as `Code` holds either whole prefixes or area codes.
-fn settle_code_beside_country(sheet: &mut Sheet<'_>) -> Result<(), String> {
+fn settle_code_beside_country(sheet: &mut Sheet<'_>) -> Result<(), Message> {
     let (repeating, all) = repeats_country(sheet, Field::Prefix);
     if repeating == all {
         return Ok(());
@@ -324,16 +330,18 @@ fn repeats_country(sheet: &Sheet<'_>, field: Field) -> (usize, usize) {
     })
 }
 
-fn unclear_code(sheet: &Sheet<'_>, field: Field) -> String {
+fn unclear_code(sheet: &Sheet<'_>, field: Field) -> Message {
     let (country, code) = (sheet.label_of(Field::Country), sheet.label_of(field));
-    format!(
-        "cannot tell whether {code:?} includes {country:?}; if it does, use --map prefix={code:?} --map \
-         ignore={country:?}, and otherwise --map area_code={code:?}"
+    advise!(
+        message!(unclear_column(label = code), "cannot tell whether {code:?} includes {country:?}"),
+        "; if it does, use {}, and otherwise {}",
+        Answer::text("prefix", &code).and(Answer::text("ignore", &country)),
+        Answer::text("area_code", &code)
     )
 }
 
 /// Carriers write both a minimum charge and a minimum duration under headers such as `Minimum` and `Min Charge`.
-fn check_minimum(sheet: &Sheet<'_>) -> Result<(), String> {
+fn check_minimum(sheet: &Sheet<'_>) -> Result<(), Message> {
     const DURATIONS: [&str; 11] = ["6", "12", "15", "18", "20", "30", "45", "60", "90", "120", "180"];
     let Some(column) = sheet.column(Field::Minimum).filter(|_| sheet.mapping.get("minimum").is_none()) else {
         return Ok(());
@@ -346,10 +354,16 @@ fn check_minimum(sheet: &Sheet<'_>) -> Result<(), String> {
             || (is_vague && cell.parse::<u32>().is_ok_and(|whole| whole > 0))
     };
     match sheet.rows.iter().find(|row| may_be_seconds(row.cell(column))) {
-        Some(row) => Err(format!(
-            "line {}, column {label}: may be seconds or money; choose with --map first_s={label:?} or --map \
-             minimum={label:?}",
-            row.line()
+        Some(row) => Err(in_cell(
+            row.line(),
+            &label,
+            "",
+            advise!(
+                message!(unclear_column(label), "may be seconds or money"),
+                "; choose with {} or {}",
+                Answer::text("first_s", &label),
+                Answer::text("minimum", &label)
+            ),
         )),
         None => Ok(()),
     }

@@ -1,9 +1,12 @@
 //! Currencies and units that a sheet names in its headers, titles and cells.
 
+use tandem_state::{Message, message};
+
 use super::columns::{Field, MONEY_FIELDS, Sheet, words};
 use super::remarks::Remark;
 use crate::errors::{LISTED_MAX, excerpt};
 use crate::mapping::Mapping;
+use crate::{Answer, advise};
 
 /// The ISO 4217 codes that are recognised in text. Codes that are also common words, such as ALL, are missing.
 const CODES: &str = "USD EUR GBP CHF JPY CNY CAD AUD NZD SGD HKD SEK NOK DKK ISK PLN CZK HUF RON BGN RSD UAH RUB TRY \
@@ -90,39 +93,48 @@ fn hundredths_in(text: &str) -> Option<(&'static str, &'static str)> {
 
 /// Whether the amounts under this header are in hundredths. Only the mapping can say so, and it must if the header
 /// does.
-pub(crate) fn is_in_cents(mapping: &Mapping, header: &str) -> Result<bool, String> {
+pub(crate) fn is_in_cents(mapping: &Mapping, header: &str) -> Result<bool, Message> {
     match (mapping.get("unit"), hundredths_in(header)) {
-        (None, Some((name, _))) => Err(format!("the column {header:?} {}", unit_fault(name, "the currency"))),
+        (None, Some((name, _))) => {
+            Err(unit_fault(name, "the currency").between(&format!("the column {header:?} "), ""))
+        }
         (None | Some("whole"), _) => Ok(false),
         (Some("cents" | "pence"), _) => Ok(true),
-        (Some(other), _) => Err(format!("unit must be cents, pence or whole, not {:?}", excerpt(other))),
+        (Some(other), _) => {
+            Err(format!("unit must be cents, pence or whole, not {:?}", excerpt(other)).into())
+        }
     }
 }
 
 /// The refusals for headers and titles that name another currency or unit than the deck's.
-pub(super) fn check(sheet: &Sheet<'_>, remarks: &[Remark], currency: &str) -> impl Iterator<Item = String> {
+pub(super) fn check(sheet: &Sheet<'_>, remarks: &[Remark], currency: &str) -> impl Iterator<Item = Message> {
     let has_unit = sheet.mapping.get("unit").is_some();
     let headers = MONEY_FIELDS.into_iter().filter_map(move |field| {
         let header = sheet.header_of(sheet.column(field)?);
         let fault = header_fault(header, currency, has_unit)
             .or_else(|| time_fault(header, field).filter(|_| !has_unit))?;
-        Some(format!("the column {:?} {fault}", excerpt(header)))
+        Some(fault.between(&format!("the column {:?} ", excerpt(header)), ""))
     });
     let remarks = remarks
         .iter()
-        .filter_map(move |remark| Some(remark.refusal(&remark_fault(&remark.text, currency, has_unit)?)));
+        .filter_map(move |remark| Some(remark.refusal(remark_fault(&remark.text, currency, has_unit)?)));
     headers.chain(remarks.take(LISTED_MAX))
 }
 
-fn other_currency(name: &str, currency: &str) -> String {
-    format!("is in {name}, which differs from the deck's currency, {currency}")
+fn other_currency(name: &str, currency: &str) -> Message {
+    message!(currency_differs, "is in {name}, which differs from the deck's currency, {currency}")
 }
 
-fn unit_fault(name: &str, currency: &str) -> String {
-    format!("is in the unit {name:?}; use --map unit=cents for hundredths of {currency}, or --map unit=whole")
+fn unit_fault(name: &str, currency: &str) -> Message {
+    advise!(
+        message!(unclear_unit, "is in the unit {name:?}"),
+        "; use {} for hundredths of {currency}, or {}",
+        Answer::word("unit", "cents"),
+        Answer::word("unit", "whole")
+    )
 }
 
-fn header_fault(header: &str, currency: &str, has_unit: bool) -> Option<String> {
+fn header_fault(header: &str, currency: &str, has_unit: bool) -> Option<Message> {
     if let Some(name) = named_in(header).find(|name| !means(name, currency)) {
         return Some(other_currency(name, currency));
     }
@@ -132,16 +144,20 @@ fn header_fault(header: &str, currency: &str, has_unit: bool) -> Option<String> 
     }
 }
 
-fn time_fault(header: &str, field: Field) -> Option<String> {
+fn time_fault(header: &str, field: Field) -> Option<Message> {
     let is_rate = ![Field::Minimum, Field::Connect].contains(&field);
     let per_second = words(&header.replace("(s)", "")).any(|word| is_seconds(&word));
     (is_rate && per_second).then(|| {
-        "is not a price per minute; convert the prices, or if it is one, use --map unit=whole".to_owned()
+        advise!(
+            message!(unclear_unit, "is not a price per minute"),
+            "; convert the prices, or if it is one, use {}",
+            Answer::word("unit", "whole")
+        )
     })
 }
 
 /// Prose is read less strictly than a header: codes must be in upper case, and units must be whole words.
-fn remark_fault(text: &str, currency: &str, has_unit: bool) -> Option<String> {
+fn remark_fault(text: &str, currency: &str, has_unit: bool) -> Option<Message> {
     let is_about_prices =
         words(text).any(|word| ["currency", "price", "rate"].iter().any(|key| word.contains(key)));
     let is_meant = |name: &&str| {

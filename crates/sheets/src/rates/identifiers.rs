@@ -2,27 +2,37 @@
 
 use std::collections::BTreeSet;
 
+use tandem_state::{Message, message};
+
 use super::columns::{Field, SCHEMA, Sheet};
 use super::prefix;
+use crate::errors::in_cell;
 use crate::table::Table;
+use crate::{Answer, advise};
 
 /// The refusal of a prefix column that the import chose, if it may hold IDs.
-pub(super) fn check(sheet: &Sheet<'_>) -> Option<String> {
+pub(super) fn check(sheet: &Sheet<'_>) -> Option<Message> {
     let column = sheet.column(Field::Prefix).filter(|_| sheet.mapping.get("prefix").is_none())?;
     let label = sheet.label(column);
     if let Some(rival) = sheet.unknown().find(|other| is_rival(sheet, column, *other)) {
         let rival = sheet.label(rival);
-        return Some(format!(
-            "the columns {label:?} and {rival:?} may both hold the prefixes; choose one, as in --map prefix={rival:?}"
+        return Some(advise!(
+            message!(
+                rival_columns(field = "prefix"),
+                "the columns {label:?} and {rival:?} may both hold the prefixes"
+            ),
+            "; choose one, as in {}",
+            Answer::text("prefix", &rival)
         ));
     }
     let first = sheet.values(column).next()?;
     let is_first_number =
         first == "1" || first.strip_prefix("10").is_some_and(|rest| rest.trim_matches('0').len() < 2);
     (is_first_number && counts_up(sheet, column)).then(|| {
-        format!(
-            "the column {label:?} counts up from {first}, like row numbers; add a column of prefixes, or if \
-             these are the prefixes, use --map prefix={label:?}"
+        advise!(
+            message!(unclear_column(label), "the column {label:?} counts up from {first}, like row numbers"),
+            "; add a column of prefixes, or if these are the prefixes, use {}",
+            Answer::text("prefix", &label)
         )
     })
 }
@@ -58,17 +68,18 @@ fn is_rival(sheet: &Sheet<'_>, chosen: usize, other: usize) -> bool {
 }
 
 /// A spreadsheet stores the list `336,337` as one number with a thousands separator.
-pub(super) fn check_grouped(sheet: &Sheet<'_>, table: &Table) -> Option<String> {
+pub(super) fn check_grouped(sheet: &Sheet<'_>, table: &Table) -> Option<Message> {
     if sheet.mapping.get("thousands") == Some("ignore") {
         return None;
     }
     [Field::Prefix, Field::Area].into_iter().find_map(|field| {
         let column = sheet.column(field)?;
         let (line, shown) = table.grouped.get(&column)?;
-        Some(format!(
-            "line {line}, column {}: the number is shown as {shown:?} and may be a list; store a list as text, or if \
-             each such number is one prefix, use --map thousands=ignore",
-            sheet.label(column)
-        ))
+        let question = advise!(
+            message!(grouped_number(shown), "the number is shown as {shown:?} and may be a list"),
+            "; store a list as text, or if each such number is one prefix, use {}",
+            Answer::word("thousands", "ignore")
+        );
+        Some(in_cell(*line, &sheet.label(column), "", question))
     })
 }

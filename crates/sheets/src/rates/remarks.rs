@@ -1,9 +1,12 @@
 //! The text around a sheet's table: titles, headings, footers, cover sheets, and the names of the sheet and the file.
 
+use tandem_state::{Message, message};
+
 use super::columns::{Sheet, words};
 use super::{amount, prefix};
 use crate::errors::excerpt;
 use crate::table::{Part, Row, Table};
+use crate::{Answer, advise};
 
 /// Starts of words in the header of a column of prices.
 const PRICE_HEADERS: [&str; 9] =
@@ -21,8 +24,9 @@ impl Remark {
         format!("{} ({:?})", self.name, excerpt(&self.text))
     }
 
-    pub(super) fn refusal(&self, fault: &str) -> String {
-        format!("{} {fault}; if that text does not apply, use --map ignore={:?}", self.describe(), self.name)
+    pub(super) fn refusal(&self, fault: Message) -> Message {
+        let question = fault.between(&format!("{} ", self.describe()), "");
+        advise!(question, "; if that text does not apply, use {}", Answer::text("ignore", &self.name))
     }
 }
 
@@ -47,16 +51,18 @@ pub(super) fn of(sheet: &Sheet<'_>, table: &Table) -> Vec<Remark> {
 }
 
 /// One refusal for each other sheet or file with prices, unless the mapping chooses the one to read.
-pub(super) fn check_other_parts(sheet: &Sheet<'_>, table: &Table) -> impl Iterator<Item = String> {
+pub(super) fn check_other_parts(sheet: &Sheet<'_>, table: &Table) -> impl Iterator<Item = Message> {
     let unread =
         table.others.iter().filter(|part| sheet.mapping.get(part.noun).is_none() && has_prices(part));
     unread.filter_map(|Part { noun, name, .. }| {
         let (_, read) = table.names.iter().find(|(other, _)| other == noun)?;
-        Some(format!(
-            "the {noun} {:?} also has prices, and an import reads one {noun}; merge the prices into one table, or \
-             choose one, as in --map {noun}={:?}",
-            excerpt(name),
-            excerpt(read)
+        Some(advise!(
+            message!(
+                other_prices(name = excerpt(name)),
+                "the {noun} {name:?} also has prices, and an import reads one {noun}"
+            ),
+            "; merge the prices into one table, or choose one, as in {}",
+            Answer::text(noun, excerpt(read))
         ))
     })
 }

@@ -5,7 +5,7 @@ use tandem_state::billing::origin::Jurisdiction;
 use tandem_state::billing::rates::RATE_NAME_MAX;
 use tandem_state::bounds::truncate;
 use tandem_state::config::Rate;
-use tandem_state::{ClusterTime, NumberClass};
+use tandem_state::{ClusterTime, Message, NumberClass, message};
 
 use super::columns::{Field, MONEY_FIELDS, Sheet};
 use super::date::{self, Bound, Order};
@@ -16,17 +16,25 @@ use crate::errors::{RowErrors, excerpt};
 use crate::layout::Role;
 use crate::report::RowNotes;
 use crate::table::{ROWS_MAX, Row};
+use crate::{Answer, advise};
 
-pub(super) const UNCLEAR_DATE: &str =
-    "may have the day or the month first; choose --map dates=dmy or --map dates=mdy";
 const INCREMENT_MAX_S: u32 = 3_600;
 
+pub(super) fn unclear_date() -> Message {
+    advise!(
+        message!(unclear_date, "may have the day or the month first"),
+        "; choose {} or {}",
+        Answer::word("dates", "dmy"),
+        Answer::word("dates", "mdy")
+    )
+}
+
 /// The field that makes a row invalid, and why.
-struct Fault(Field, String);
+struct Fault(Field, Message);
 
 type Parsed<T> = Result<T, Fault>;
 
-fn fault<E: Into<String>>(field: Field) -> impl Fn(E) -> Fault {
+fn fault<E: Into<Message>>(field: Field) -> impl Fn(E) -> Fault {
     move |cause| Fault(field, cause.into())
 }
 
@@ -34,17 +42,17 @@ pub(super) fn read_all<'a>(
     sheet: &'a Sheet<'a>,
     target: Target<'a>,
     notes: &mut RowNotes,
-) -> Result<(Vec<Entry<'a>>, RowErrors), String> {
+) -> Result<(Vec<Entry<'a>>, RowErrors), Message> {
     let mut reader = RowReader::new(sheet, target, notes)?;
     let (mut entries, mut errors) = (Vec::with_capacity(sheet.rows.len()), RowErrors::default());
     for &row in &sheet.rows {
         if let Some((column, cause)) = shape_fault(sheet, row) {
             errors.add(row.line(), &sheet.label(column), "", cause);
         } else if let Err(Fault(field, cause)) = reader.read(row, &mut entries) {
-            errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), &cause);
+            errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), cause);
         }
         if entries.len() > ROWS_MAX {
-            return Err(format!("the file exceeds the limit of {ROWS_MAX} prefixes"));
+            return Err(format!("the file exceeds the limit of {ROWS_MAX} prefixes").into());
         }
     }
     Ok((entries, errors))
@@ -84,7 +92,7 @@ struct Price {
 }
 
 impl<'a, 'b> RowReader<'a, 'b> {
-    fn new(sheet: &'a Sheet<'a>, target: Target<'a>, notes: &'b mut RowNotes) -> Result<Self, String> {
+    fn new(sheet: &'a Sheet<'a>, target: Target<'a>, notes: &'b mut RowNotes) -> Result<Self, Message> {
         // `currency::check` has asked about the headers.
         let in_cents = currency::is_in_cents(sheet.mapping, "")?;
         let amounts =
@@ -105,7 +113,7 @@ impl<'a, 'b> RowReader<'a, 'b> {
         let (since, is_since_unclear) = self.date(row, Field::Since, Bound::Start)?.unwrap_or_default();
         let until = self.date(row, Field::Until, Bound::End)?.map_or(FOREVER, |(until, _)| until);
         if until < since && !is_since_unclear {
-            return Err(Fault(Field::Until, "is before the row's effective date".to_owned()));
+            return Err(Fault(Field::Until, "is before the row's effective date".into()));
         }
         let old_price = if since > self.now { self.old_price(row)? } else { None };
         let (line, name) = (row.line(), truncate(self.sheet.cell(row, Field::Name), RATE_NAME_MAX));
@@ -193,14 +201,14 @@ impl<'a, 'b> RowReader<'a, 'b> {
                 prefix::north_american(cell(Field::Npa), cell(Field::Nxx)).map_err(fault(Field::Npa))?,
             ]),
             "" if self.sheet.has(Field::Country) => self.joined_prefixes(row),
-            "" => Err(Fault(Field::Prefix, "is empty".to_owned())),
+            "" => Err(Fault(Field::Prefix, "is empty".into())),
             whole => prefix::list(whole).map_err(fault(Field::Prefix)),
         }
     }
 
     fn joined_prefixes(&mut self, row: Row<'a>) -> Parsed<Vec<String>> {
         let country = match self.sheet.cell(row, Field::Country) {
-            "" => return Err(Fault(Field::Country, "is empty".to_owned())),
+            "" => return Err(Fault(Field::Country, "is empty".into())),
             cell => prefix::single(cell).map_err(fault(Field::Country))?,
         };
         let areas = prefix::area_codes(self.sheet.cell(row, Field::Area)).map_err(fault(Field::Area))?;
@@ -219,8 +227,15 @@ impl<'a, 'b> RowReader<'a, 'b> {
         [Field::Status, Field::Change].into_iter().try_fold(true, |all, field| {
             let cell = self.sheet.cell(row, field);
             let is_difference = || (field == Field::Change && status::is_difference(cell)).then_some(true);
-            let cause = "is not a status such as increase or blocked; correct it, or skip the column with --map ignore";
-            let is_priced = status::is_priced(cell).or_else(is_difference).ok_or(cause).map_err(fault(field))?;
+            let cause = || {
+                advise!(
+                    message!(unknown_word, "is not a status such as increase or blocked"),
+                    "; correct it, or skip the column with {}",
+                    Answer::open("ignore", "")
+                )
+            };
+            let is_priced =
+                status::is_priced(cell).or_else(is_difference).ok_or_else(cause).map_err(fault(field))?;
             Ok(all && is_priced)
         })
     }
@@ -232,7 +247,7 @@ impl<'a, 'b> RowReader<'a, 'b> {
         }
         let (named, own) = (self.sheet.cell(row, Field::Currency), self.format.currency);
         if !named.is_empty() && !currency::means(named, own) {
-            return Err(Fault(Field::Currency, format!("differs from the deck's currency, {own}")));
+            return Err(Fault(Field::Currency, format!("differs from the deck's currency, {own}").into()));
         }
         Ok(Some(Rate {
             per_minute: self.money(row, price)?.ok_or("is empty").map_err(fault(price))?,
@@ -277,7 +292,7 @@ impl<'a, 'b> RowReader<'a, 'b> {
             let number = number.trim().parse().ok().filter(|number| (1..=INCREMENT_MAX_S).contains(number));
             let cause =
                 || format!("is not an increment such as 60 or 60/1, of 1 to {INCREMENT_MAX_S} seconds");
-            number.filter(|_| is_seconds).ok_or_else(|| Fault(field, cause()))
+            number.filter(|_| is_seconds).ok_or_else(|| Fault(field, cause().into()))
         };
         let both = self.sheet.cell(row, Field::Increments);
         if let Some((first, next)) = both.split_once(['/', '-', '+']).or_else(|| both.split_once(' ')) {
@@ -306,10 +321,8 @@ impl<'a, 'b> RowReader<'a, 'b> {
             [Some(one), Some(other)] if one == other || one.max(other) <= self.now => {
                 Ok(Some((one, one != other)))
             }
-            [None, None] => {
-                Err(Fault(field, "is not a date such as 2027-01-31 or 2027-01-31 14:00".to_owned()))
-            }
-            _ => Err(Fault(field, UNCLEAR_DATE.to_owned())),
+            [None, None] => Err(Fault(field, "is not a date such as 2027-01-31 or 2027-01-31 14:00".into())),
+            _ => Err(Fault(field, unclear_date())),
         }
     }
 
@@ -333,12 +346,12 @@ impl<'a, 'b> RowReader<'a, 'b> {
     }
 }
 
-fn date_order(sheet: &Sheet<'_>) -> Result<Option<Order>, String> {
+fn date_order(sheet: &Sheet<'_>) -> Result<Option<Order>, Message> {
     let columns = [Field::Since, Field::Until].into_iter().filter_map(|field| sheet.column(field));
     match sheet.mapping.get("dates") {
         Some("dmy") => Ok(Some(Order::DayFirst)),
         Some("mdy") => Ok(Some(Order::MonthFirst)),
-        Some(other) => Err(format!("dates must be dmy or mdy, not {:?}", excerpt(other))),
+        Some(other) => Err(format!("dates must be dmy or mdy, not {:?}", excerpt(other)).into()),
         None => Ok(columns
             .flat_map(|column| sheet.values(column))
             .chain(sheet.default_of(Field::Since))

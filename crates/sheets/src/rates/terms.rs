@@ -1,13 +1,14 @@
 //! Price terms outside the table, such as `Billing increment: 60/60`. A line that states one term and nothing else
 //! applies to all rows. Any other line that could change a price is refused.
 
-use tandem_state::ClusterTime;
+use tandem_state::{ClusterTime, Message, message};
 
 use super::columns::{Field, Sheet, words};
 use super::date::{self, Bound, Order};
 use super::remarks::Remark;
 use super::{amount, currency};
 use crate::errors::LISTED_MAX;
+use crate::{Answer, advise};
 
 /// The fields that can have a value for all rows, with the option that gives it and an example.
 const DEFAULTS: [(Field, &str, &str); 4] = [
@@ -32,10 +33,10 @@ const ENDING: &str = "to – - until till through expires expiry expiration end 
 pub(super) struct Terms {
     /// The values for rows that have none.
     pub(super) defaults: Vec<(Field, String)>,
-    pub(super) notes: Vec<String>,
+    pub(super) notes: Vec<Message>,
     /// The names of the remarks that were applied.
     pub(super) applied: Vec<String>,
-    pub(super) refusals: Vec<String>,
+    pub(super) refusals: Vec<Message>,
 }
 
 /// A term that a line mentions.
@@ -58,7 +59,9 @@ pub(super) fn read(sheet: &Sheet<'_>, remarks: &[Remark], now: ClusterTime) -> T
     let open: Vec<_> = DEFAULTS.iter().filter(|(field, option, _)| is_open(sheet, *field, option)).collect();
     for remark in remarks {
         let line = Line::of(&remark.text);
-        terms.refusals.extend(line.fault(sheet, now).map(|fault| remark.refusal(fault)));
+        terms
+            .refusals
+            .extend(line.fault(sheet, now).map(|fault| remark.refusal(message!(unread_terms, "{fault}"))));
         for term in [line.increments(), line.connect(), line.minimum(), line.since(now)].into_iter().flatten()
         {
             if let Some(spec) = open.iter().find(|(field, ..)| *field == term.field) {
@@ -95,13 +98,18 @@ impl Terms {
             (Some(value), Some(earlier)) if value == *earlier => {}
             (Some(value), None) => {
                 let name = option.trim_start_matches("default_");
-                self.notes.push(format!("{} sets {name} to {value} for rows without their own", remark.describe()));
+                self.notes.push(message!(
+                    default_set(name, value),
+                    "{} sets {name} to {value} for rows without their own",
+                    remark.describe()
+                ));
                 self.defaults.push((*field, value));
-self.applied.push(remark.name.clone());
+                self.applied.push(remark.name.clone());
             }
-            _ => self.refusals.push(remark.refusal(&format!(
-                "could change a price but is not read; add a column for it, or give the value for all rows, as in \
-                 --map {option}={example}"
+            _ => self.refusals.push(remark.refusal(advise!(
+                message!(unread_terms, "could change a price but is not read"),
+                "; add a column for it, or give the value for all rows, as in {}",
+                Answer::open(option, example)
             ))),
         }
     }

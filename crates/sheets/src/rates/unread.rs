@@ -1,5 +1,7 @@
 //! Finds the columns that are not read but could change a price, by their headers and by their values.
 
+use tandem_state::Message;
+
 use super::columns::{Field, Sheet, words};
 use super::date::{self, Bound, Order};
 use super::{amount, currency, prefix, status};
@@ -28,7 +30,7 @@ const TERMS: [&str; 7] =
     ["per call", "per sec", "surcharge", "in cents", "do not ", "not routed", "no longer"];
 
 /// One refusal for each such column.
-pub(super) fn check(sheet: &Sheet<'_>, own_currency: &str) -> impl Iterator<Item = String> {
+pub(super) fn check(sheet: &Sheet<'_>, own_currency: &str) -> impl Iterator<Item = Message> {
     sheet.questions(move |column| {
         let row =
             first_relevant_row(sheet, column).or_else(|| first_with_terms(sheet, column, own_currency))?;

@@ -2,17 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tandem_state::ClusterTime;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::origin::Jurisdiction;
 use tandem_state::billing::rates::Rates;
 use tandem_state::config::Rate;
+use tandem_state::{ClusterTime, Message, message};
 
 use super::origins::Origins;
-use super::row::UNCLEAR_DATE;
+use super::row::unclear_date;
 use super::{Target, Version};
 use crate::errors::RowErrors;
 use crate::report::RowNotes;
+use crate::{Answer, advise};
 
 /// The end of a row that has no end date.
 pub(super) const FOREVER: ClusterTime = ClusterTime(u64::MAX);
@@ -97,7 +98,7 @@ pub(super) fn resolve<'a>(
     for rows in by_key(&entries) {
         let is_order_needed = rows.first().map(|first| first.since) != rows.last().map(|last| last.since);
         for entry in rows.iter().filter(|entry| is_order_needed && entry.is_since_unclear) {
-            errors.add(entry.line, "", "", &format!("the effective date {UNCLEAR_DATE}"));
+            errors.add(entry.line, "", "", unclear_date().between("the effective date ", ""));
         }
     }
     entries
@@ -225,10 +226,16 @@ fn note_omissions(rows: &[Entry<'_>], now: ClusterTime, notes: &mut RowNotes) {
             }
             _ if is_current => continue,
             Origin::Unknown => {
-                "rows for a group of callers are left out (define it, as in --map group=\"Zone 1: 33 49\")"
+                notes.add_message(ungrouped(), || entry.describe());
+                continue;
             }
             _ => "rows that another row repeats or replaces are left out",
         };
         notes.add(note, || entry.describe());
     }
+}
+
+fn ungrouped() -> Message {
+    let note = message!(callers_ungrouped, "rows for a group of callers are left out");
+    advise!(note, " (define it, as in {})", Answer::open("group", "\"Zone 1: 33 49\""))
 }

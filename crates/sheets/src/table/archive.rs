@@ -4,6 +4,8 @@ use std::io::{self, Cursor, Read, Write};
 
 use zip::ZipArchive;
 
+use tandem_state::Message;
+
 use super::{Limits, Parts, Reader, SAMPLE_ROWS, Table};
 use crate::mapping::Mapping;
 
@@ -17,14 +19,14 @@ pub(super) fn is_zip(bytes: &[u8]) -> bool {
     bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06")
 }
 
-pub(super) fn is_workbook(bytes: &[u8]) -> Result<bool, String> {
+pub(super) fn is_workbook(bytes: &[u8]) -> Result<bool, Message> {
     Ok(names(&open(bytes)?).iter().any(|name| name.eq_ignore_ascii_case("xl/workbook.xml")))
 }
 
-pub(super) fn open(bytes: &[u8]) -> Result<Archive<'_>, String> {
+pub(super) fn open(bytes: &[u8]) -> Result<Archive<'_>, Message> {
     let archive = ZipArchive::new(Cursor::new(bytes)).map_err(unreadable)?;
     match archive.len() > FILES_MAX {
-        true => Err(format!("the archive exceeds the limit of {FILES_MAX} files")),
+        true => Err(format!("the archive exceeds the limit of {FILES_MAX} files").into()),
         false => Ok(archive),
     }
 }
@@ -43,7 +45,7 @@ fn is_table(name: &str) -> bool {
 }
 
 /// The XML files of an archive, by their names, with at most `bytes_max` bytes in all. A workbook has none.
-pub(crate) fn xml_files(bytes: &[u8], bytes_max: usize) -> Result<Vec<(String, Vec<u8>)>, String> {
+pub(crate) fn xml_files(bytes: &[u8], bytes_max: usize) -> Result<Vec<(String, Vec<u8>)>, Message> {
     if !is_zip(bytes) || is_workbook(bytes)? {
         return Ok(Vec::new());
     }
@@ -92,13 +94,13 @@ impl Write for RowCounter {
 }
 
 impl Reader<'_> {
-    pub(super) fn read_archive(&mut self, bytes: &[u8]) -> Result<Table, String> {
+    pub(super) fn read_archive(&mut self, bytes: &[u8]) -> Result<Table, Message> {
         let mut archive = open(bytes)?;
         let all = names(&archive);
         let files =
             Parts { noun: "file", names: all.iter().filter(|name| is_table(name)).cloned().collect() };
         if files.names.is_empty() {
-            return Err("the archive contains no CSV or XLSX file; save the table as CSV or XLSX".to_owned());
+            return Err("the archive contains no CSV or XLSX file; save the table as CSV or XLSX".into());
         }
         let (mapping, fit) = (self.mapping, self.fit);
         let mut read = |name: &str, rows_max: usize| {
@@ -117,7 +119,7 @@ impl Reader<'_> {
     }
 
     /// Refuses a text file with too many rows before it takes any memory.
-    fn check_row_count(&mut self, archive: &mut Archive<'_>, at: usize) -> Result<(), String> {
+    fn check_row_count(&mut self, archive: &mut Archive<'_>, at: usize) -> Result<(), Message> {
         let (budget, mut counter) = (self.budget, RowCounter::default());
         self.unpack(archive, at, self.limits.unpacked_file, &mut counter)?;
         self.budget = budget;
@@ -129,7 +131,7 @@ impl Reader<'_> {
 
     /// Checks the unpacked size of a workbook before it is parsed. Worksheets are streamed, and the other parts are
     /// held in memory.
-    pub(super) fn check_unpacked_size(&mut self, bytes: &[u8]) -> Result<(), String> {
+    pub(super) fn check_unpacked_size(&mut self, bytes: &[u8]) -> Result<(), Message> {
         let mut archive = open(bytes)?;
         for (at, name) in names(&archive).iter().enumerate() {
             let bytes_max =
@@ -145,7 +147,7 @@ impl Reader<'_> {
         at: usize,
         bytes_max: usize,
         to: &mut impl Write,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         let limit = u64::try_from(self.budget.min(bytes_max)).unwrap_or_default();
         let file = archive.by_index(at).map_err(unreadable)?;
         let size = match file.size() {
@@ -156,7 +158,8 @@ impl Reader<'_> {
             let (file, all) = (self.limits.unpacked_file >> 20, self.limits.unpacked >> 20);
             return Err(format!(
                 "the unpacked data exceeds the limit of {file} MiB for a file or {all} MiB in all"
-            ));
+            )
+            .into());
         }
         self.budget -= usize::try_from(size).unwrap_or(self.budget);
         Ok(())
@@ -196,10 +199,7 @@ mod tests {
                 reader.read_archive(&zip.finish().unwrap().into_inner()).map(|table| table.rows().len());
             (rows, 1_000 - reader.budget)
         };
-        assert_eq!(
-            read("a,b\n".repeat(4).as_str()),
-            (Err("the file exceeds the limit of 3 rows".to_owned()), 0)
-        );
+        assert_eq!(read("a,b\n".repeat(4).as_str()), (Err("the file exceeds the limit of 3 rows".into()), 0));
         assert_eq!(read("a,\"b\nc\nd\"\n\n,\ne,f\ng,h\n").0, Ok(3));
     }
 }

@@ -5,6 +5,8 @@ use std::io::Read as _;
 
 use csv::{ReaderBuilder, StringRecord};
 
+use tandem_state::Message;
+
 use super::{Limits, SAMPLE_ROWS, Table};
 
 /// The usual separators. The last one wins a tie, because a comma may also be a decimal mark.
@@ -17,7 +19,7 @@ pub(super) fn read(
     fit: &dyn Fn(&Table) -> usize,
     limits: Limits,
     rows_max: usize,
-) -> Result<Table, String> {
+) -> Result<Table, Message> {
     match declared_separator(text) {
         Some((separator, rest)) => parse(rest, separator, limits, rows_max),
         None => parse(text, detect_separator(text, fit, limits), limits, rows_max),
@@ -58,12 +60,12 @@ fn regularity(sample: &Table) -> (usize, usize) {
     counts.into_iter().map(|(fields, rows)| (rows, fields)).max().unwrap_or_default()
 }
 
-fn parse(text: &str, separator: u8, limits: Limits, rows_max: usize) -> Result<Table, String> {
+fn parse(text: &str, separator: u8, limits: Limits, rows_max: usize) -> Result<Table, Message> {
     let mut table = Table::new(limits);
     parse_into(&mut table, text, separator, rows_max).map(|()| table)
 }
 
-fn parse_into(table: &mut Table, text: &str, separator: u8, rows_max: usize) -> Result<(), String> {
+fn parse_into(table: &mut Table, text: &str, separator: u8, rows_max: usize) -> Result<(), Message> {
     // The reader keeps eight bytes for each separator of a record, so it gets only so much text for each.
     let record_max = u64::try_from(table.limits.record).unwrap_or(u64::MAX);
     let mut reader = ReaderBuilder::new()
@@ -84,13 +86,15 @@ fn parse_into(table: &mut Table, text: &str, separator: u8, rows_max: usize) -> 
             return Err(format!(
                 "line {first_line}: the row exceeds the limit of {} KiB, or a quote is not closed",
                 record_max >> 10
-            ));
+            )
+            .into());
         }
         reader.get_mut().set_limit(record_max);
         if record.as_slice().contains(line_end) && swallows_rows(source, &record, separator) {
             return Err(format!(
                 "line {first_line}: a quote is not closed, so the field would include the following rows"
-            ));
+            )
+            .into());
         }
         record.iter().enumerate().try_for_each(|(column, cell)| table.push_cell(column, cell))?;
         table.finish_row(first_line, Some(record.len()))?;

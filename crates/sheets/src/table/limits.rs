@@ -1,5 +1,7 @@
 //! How much memory a table may take. A compressed file can expand a thousandfold, and a row of two bytes takes forty.
 
+use tandem_state::Message;
+
 use super::{BYTES_MAX, ROWS_MAX};
 
 const MIB: usize = 1 << 20;
@@ -42,9 +44,9 @@ impl Limits {
         }
     }
 
-    pub(super) fn check_rows(&self, rows: usize) -> Result<(), String> {
+    pub(super) fn check_rows(&self, rows: usize) -> Result<(), Message> {
         match rows > self.rows {
-            true => Err(format!("the file exceeds the limit of {} rows", self.rows)),
+            true => Err(format!("the file exceeds the limit of {} rows", self.rows).into()),
             false => Ok(()),
         }
     }

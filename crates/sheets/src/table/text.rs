@@ -4,10 +4,12 @@ use std::borrow::Cow;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
+use tandem_state::Message;
+
 use crate::errors::excerpt;
 
 /// Decodes a file by its byte order mark, or else by `label`, or else as UTF-16, UTF-8 or Windows-1252.
-pub(super) fn decode<'a>(bytes: &'a [u8], label: Option<&str>) -> Result<Cow<'a, str>, String> {
+pub(super) fn decode<'a>(bytes: &'a [u8], label: Option<&str>) -> Result<Cow<'a, str>, Message> {
     refuse_other_formats(bytes)?;
     let (encoding, bom_bytes) = match Encoding::for_bom(bytes) {
         Some(marked) => marked,
@@ -16,24 +18,24 @@ pub(super) fn decode<'a>(bytes: &'a [u8], label: Option<&str>) -> Result<Cow<'a,
     let bytes = bytes.get(bom_bytes..).unwrap_or_default();
     let text = if encoding == UTF_8 { utf8(bytes) } else { encoding.decode_without_bom_handling(bytes).0 };
     match text.bytes().take(4096).any(|byte| byte == 0) {
-        true => Err("the file is not a table; save it as CSV or XLSX".to_owned()),
+        true => Err("the file is not a table; save it as CSV or XLSX".into()),
         false => Ok(text),
     }
 }
 
-fn refuse_other_formats(bytes: &[u8]) -> Result<(), String> {
+fn refuse_other_formats(bytes: &[u8]) -> Result<(), Message> {
     let format = match bytes {
         [0xd0, 0xcf, 0x11, 0xe0, ..] => "an XLS workbook, or a workbook with a password",
         [b'%', b'P', b'D', b'F', ..] => "a PDF document",
         [0x1f, 0x8b, ..] => "compressed with gzip",
         _ => return Ok(()),
     };
-    Err(format!("the file is {format}; save the table as CSV or XLSX"))
+    Err(format!("the file is {format}; save the table as CSV or XLSX").into())
 }
 
-fn named(label: &str) -> Result<&'static Encoding, String> {
+fn named(label: &str) -> Result<&'static Encoding, Message> {
     let unknown = || format!("{:?} is not an encoding such as windows-1251", excerpt(label));
-    Encoding::for_label(label.as_bytes()).ok_or_else(unknown)
+    Encoding::for_label(label.as_bytes()).ok_or_else(|| unknown().into())
 }
 
 /// In UTF-16, every second byte of ASCII text is zero.

@@ -8,6 +8,8 @@ mod xml;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
+use tandem_state::Message;
+
 use self::marks::Marks;
 use self::styles::{Format, Style};
 use self::xml::{CellText, Node, unreadable};
@@ -18,7 +20,7 @@ use super::{Limits, Parts, Reader, SAMPLE_ROWS, Table};
 const SHEETS_MAX: usize = 100;
 
 impl Reader<'_> {
-    pub(super) fn read_workbook(&mut self, bytes: &[u8], rows_max: usize) -> Result<Table, String> {
+    pub(super) fn read_workbook(&mut self, bytes: &[u8], rows_max: usize) -> Result<Table, Message> {
         self.check_unpacked_size(bytes)?;
         let mut workbook = Workbook::open(bytes, self.limits)?;
         let sheets =
@@ -58,7 +60,7 @@ struct Cell {
 }
 
 impl<'a> Workbook<'a> {
-    fn open(bytes: &'a [u8], limits: Limits) -> Result<Workbook<'a>, String> {
+    fn open(bytes: &'a [u8], limits: Limits) -> Result<Workbook<'a>, Message> {
         let mut archive = archive::open(bytes)?;
         let mut parts = worksheet_parts(&mut archive)?;
         let (mut sheets, mut is_1904) = (Vec::new(), false);
@@ -77,7 +79,7 @@ impl<'a> Workbook<'a> {
         Ok(Workbook { archive, sheets, values, limits })
     }
 
-    fn read_sheet(&mut self, name: &str, rows_max: usize) -> Result<(Table, Marks), String> {
+    fn read_sheet(&mut self, name: &str, rows_max: usize) -> Result<(Table, Marks), Message> {
         let part = self.sheets.iter().find(|(other, _)| other == name).map_or("", |(_, part)| part);
         let (mut table, mut text) = (Table::new(self.limits), CellText::default());
         // A row or a cell without a reference follows the previous one.
@@ -107,13 +109,17 @@ impl<'a> Workbook<'a> {
             }
             Ok(ControlFlow::Continue(()))
         })?;
-        if exists { Ok((table, marks)) } else { Err(unreadable(format_args!("the sheet {name} is missing"))) }
+        if exists {
+            Ok((table, marks))
+        } else {
+            Err(unreadable(format_args!("the sheet {name} is missing")).into())
+        }
     }
 }
 
 impl Values {
     /// Adds a cell to the table, and tells whether it has struck-out text.
-    fn push(&self, table: &mut Table, line: usize, cell: &Cell, stored: String) -> Result<bool, String> {
+    fn push(&self, table: &mut Table, line: usize, cell: &Cell, stored: String) -> Result<bool, Message> {
         let (style, shown) = (self.styles.get(cell.style), self.show(cell, stored)?);
         table.push_cell(cell.column, &shown)?;
         if style.is_some_and(|style| style.format == Format::Grouped)
@@ -125,7 +131,7 @@ impl Values {
         Ok(style.is_some_and(|style| style.is_struck) && !shown.trim().is_empty())
     }
 
-    fn show(&self, cell: &Cell, stored: String) -> Result<String, String> {
+    fn show(&self, cell: &Cell, stored: String) -> Result<String, Message> {
         Ok(match cell.kind.as_str() {
             _ if stored.is_empty() => stored,
             "s" => self.string(&stored).ok_or_else(|| unreadable("a cell's text is missing"))?.to_owned(),
@@ -150,19 +156,21 @@ impl Values {
 }
 
 /// Each sheet needs a name and a part of its own, or one large part would be read once for each.
-fn check_sheets(sheets: &[(String, String)]) -> Result<(), String> {
+fn check_sheets(sheets: &[(String, String)]) -> Result<(), Message> {
     let names: BTreeSet<_> = sheets.iter().map(|(name, _)| name).collect();
     let parts: BTreeSet<_> = sheets.iter().map(|(_, part)| part.to_ascii_lowercase()).collect();
     match sheets.len() {
-        0 => Err(unreadable("it has no visible worksheet")),
-        count if count > SHEETS_MAX => Err(format!("the workbook exceeds the limit of {SHEETS_MAX} sheets")),
-        count if count > names.len().min(parts.len()) => Err(unreadable("it lists a sheet twice")),
+        0 => Err(unreadable("it has no visible worksheet").into()),
+        count if count > SHEETS_MAX => {
+            Err(format!("the workbook exceeds the limit of {SHEETS_MAX} sheets").into())
+        }
+        count if count > names.len().min(parts.len()) => Err(unreadable("it lists a sheet twice").into()),
         _ => Ok(()),
     }
 }
 
 /// The part of each worksheet, by the ID of its relationship.
-fn worksheet_parts(archive: &mut Archive<'_>) -> Result<BTreeMap<String, String>, String> {
+fn worksheet_parts(archive: &mut Archive<'_>) -> Result<BTreeMap<String, String>, Message> {
     let mut parts = BTreeMap::new();
     xml::read(archive, "xl/_rels/workbook.xml.rels", |node| {
         if let Node::Open("Relationship", link) = node
@@ -177,7 +185,7 @@ fn worksheet_parts(archive: &mut Archive<'_>) -> Result<BTreeMap<String, String>
     Ok(parts)
 }
 
-fn shared_strings(archive: &mut Archive<'_>) -> Result<(String, Vec<usize>), String> {
+fn shared_strings(archive: &mut Archive<'_>) -> Result<(String, Vec<usize>), Message> {
     let (mut strings, mut ends, mut text) = (String::new(), Vec::new(), CellText::default());
     xml::read(archive, "xl/sharedStrings.xml", |node| {
         text.follow(&node);

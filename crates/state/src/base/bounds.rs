@@ -172,7 +172,7 @@ pub(crate) fn invalid(field: impl Into<String>, why: Reason) -> Refusal {
 /// Refuses a string that is longer than `max` bytes.
 pub(crate) fn check_len(field: &str, text: &str, max: usize) -> Result<(), Refusal> {
     if text.len() > max {
-        return Err(invalid(field, reason!(TooLong, "is longer than {max} bytes")));
+        return Err(invalid(field, reason!(TooLong as too_long(most = max), "is longer than {max} bytes")));
     }
     Ok(())
 }
@@ -180,7 +180,7 @@ pub(crate) fn check_len(field: &str, text: &str, max: usize) -> Result<(), Refus
 /// Refuses a string that is blank or longer than `max` bytes.
 pub(crate) fn check_non_blank_len(field: &str, text: &str, max: usize) -> Result<(), Refusal> {
     if text.trim().is_empty() {
-        return Err(invalid(field, reason!(Required, "is empty")));
+        return Err(invalid(field, reason!(Required as required, "is empty")));
     }
     check_len(field, text, max)
 }

@@ -50,7 +50,10 @@ impl PostalAddress {
         if country.len() != 2 || !country.bytes().all(|b| b.is_ascii_uppercase()) {
             return Err(ValidationError::new(
                 field,
-                reason!(BadCountry, "needs a country code of two capitals, such as GB"),
+                reason!(
+                    BadCountry as expects(example = "GB"),
+                    "needs a country code of two capitals, such as {example}"
+                ),
             ));
         }
         [name, street, street_2, postcode, city, region]
@@ -77,8 +80,10 @@ impl PostalAddress {
 /// Validates one line of text, which may be empty.
 pub(crate) fn check_line(field: &'static str, text: &str) -> Result<(), ValidationError> {
     if text.len() > DISPLAY_NAME_MAX || text.chars().any(char::is_control) {
-        let why =
-            reason!(BadFormat, "must have at most {DISPLAY_NAME_MAX} bytes per line, and no line breaks");
+        let why = reason!(
+            BadFormat as too_long(most = DISPLAY_NAME_MAX),
+            "must have at most {DISPLAY_NAME_MAX} bytes per line, and no line breaks"
+        );
         return Err(ValidationError::new(field, why));
     }
     Ok(())
@@ -93,7 +98,7 @@ pub fn check_vat_id(field: &'static str, id: &str) -> Result<(), ValidationError
     }
     Err(ValidationError::new(
         field,
-        reason!(BadFormat, "must start with its country code, such as GB123456789"),
+        reason!(BadFormat as expects(example = "GB123456789"), "must start with its country code, such as {example}"),
     ))
 }
 

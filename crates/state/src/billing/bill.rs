@@ -151,8 +151,11 @@ pub(crate) fn issue_credit_note(
         let why = reason!(OutOfRange, "cannot be credited, because nothing is left of invoice {invoice}");
         return Err(invalid("amount", why));
     } else if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
-        let why =
-            reason!(OutOfRange, "must be a payable amount above zero, and at most {left} {}", known.currency);
+        let why = reason!(
+            OutOfRange as positive_up_to(most = left),
+            "must be a payable amount above zero, and at most {left} {}",
+            known.currency
+        );
         return Err(invalid("amount", why));
     }
     let reseller = state.billing.claims_on(known.tenant).and_then(|claims| claims.owed_to(&known));

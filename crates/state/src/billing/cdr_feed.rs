@@ -94,9 +94,12 @@ impl CdrFeed {
         let (field, why) = if self.format != CdrFormat::Json {
             ("format", reason!(NotApplicable, "must be json for PostgreSQL"))
         } else if self.secret.0.len() > PASSWORD_BYTES_MAX || self.secret.0.contains(char::is_control) {
-            ("secret", reason!(BadFormat, "must be one line of at most 512 bytes"))
+            ("secret", reason!(BadFormat as too_long(most = 512), "must be one line of at most {most} bytes"))
         } else if !self.ca.is_empty() && !is_pem {
-            ("ca", reason!(BadCertificate, "must be a PEM certificate of at most 16 KB"))
+            (
+                "ca",
+                reason!(BadCertificate as too_large(most = 16, unit = "KB"), "must be a PEM certificate of at most {most} {unit}"),
+            )
         } else if !self.ca.is_empty() && url.ssl_mode != SslMode::VerifyFull {
             ("ca", reason!(NotApplicable, "is used only with `?sslmode=verify-full` in `url`"))
         } else {
@@ -178,7 +181,7 @@ impl Resource for CdrFeed {
             return Err(ValidationError::new(
                 "url",
                 reason!(
-                    BadUrl,
+                    BadUrl as needs_url,
                     "is not an http:// or https:// URL",
                     was = "is no http:// or https:// address"
                 ),
@@ -187,7 +190,7 @@ impl Resource for CdrFeed {
         if !(16..=128).contains(&self.secret.0.len()) {
             return Err(ValidationError::new(
                 "secret",
-                reason!(BadFormat, "has fewer than 16 or more than 128 bytes"),
+                reason!(BadFormat as bad_line(least = 16, most = 128), "has fewer than {least} or more than {most} bytes"),
             ));
         }
         Ok(())
@@ -205,7 +208,7 @@ impl Resource for CdrFeed {
         if !self.writes_files() && !self.is_webhook() {
             return Err(ValidationError::new(
                 "url",
-                reason!(BadUrl, "is no http://, https:// or postgres:// address"),
+                reason!(BadUrl as needs_url, "is no http://, https:// or postgres:// address"),
             ));
         }
         former.into_iter().for_each(|former| self.drop_inherited_fields(former));

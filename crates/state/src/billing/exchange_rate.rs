@@ -45,11 +45,17 @@ impl Resource for ExchangeRate {
         if !self.name.split_once('-').is_some_and(is_pair) {
             return Err(ValidationError::new(
                 "name",
-                reason!(BadCurrency, "must be two different currencies, such as USD-EUR"),
+                reason!(
+                    BadCurrency as expects(example = "USD-EUR"),
+                    "must be two different currencies, such as {example}"
+                ),
             ));
         }
         if self.rate <= Money(0) {
-            return Err(ValidationError::new("rate", reason!(OutOfRange, "must be greater than zero")));
+            return Err(ValidationError::new(
+                "rate",
+                reason!(OutOfRange as not_positive, "must be greater than zero"),
+            ));
         }
         Ok(())
     }

@@ -178,7 +178,7 @@ pub(crate) fn check_address(field: &'static str, lines: &[String]) -> Result<(),
     if lines.len() > LINES_MAX || lines.iter().any(|line| line.len() > DISPLAY_NAME_MAX) {
         return Err(ValidationError::new(
             field,
-            reason!(BadList, "is more than {LINES_MAX} lines of {DISPLAY_NAME_MAX} bytes"),
+            reason!(BadList as bad_entries(most = LINES_MAX, longest = DISPLAY_NAME_MAX), "is more than {LINES_MAX} lines of {DISPLAY_NAME_MAX} bytes"),
         ));
     }
     Ok(())
@@ -207,7 +207,7 @@ impl Issuer {
         if !self.iban.is_empty() && !is_iban(&self.iban) {
             return Err(ValidationError::new(
                 "iban",
-                reason!(BadFormat, "has a wrong length or wrong check digits"),
+                reason!(BadFormat as bad_check_digits, "has a wrong length or wrong check digits"),
             ));
         }
         if !self.email.is_empty() {
@@ -253,8 +253,7 @@ impl Resource for Issuer {
         let Some(unknown) = self.timezone.as_deref().filter(|zone| !edge.is_time_zone(zone)) else {
             return Ok(());
         };
-        let why =
-            reason!(BadTimeZone, "cannot be {}: give an IANA name such as Europe/London", excerpt(unknown));
+        let why = reason!(BadTimeZone as expects(example = "Europe/London"), "cannot be {}: give an IANA name such as {example}", excerpt(unknown));
         Err(ValidationError::new("timezone", why))
     }
 
@@ -285,12 +284,12 @@ impl Resource for Issuer {
         check_address("address", &self.address)?;
         self.check_details()?;
         if self.address.is_empty() && self.postal_address.is_none() {
-            return Err(ValidationError::new("address", reason!(Required, "is missing")));
+            return Err(ValidationError::new("address", reason!(Required as required, "is missing")));
         }
         if self.foot.len() > 2 * DISPLAY_NAME_MAX {
             return Err(ValidationError::new(
                 "foot",
-                reason!(TooLong, "is longer than {} bytes", 2 * DISPLAY_NAME_MAX),
+                reason!(TooLong as too_long(most = 2 * DISPLAY_NAME_MAX), "is longer than {most} bytes"),
             ));
         }
         Ok(())

@@ -136,7 +136,13 @@ impl State {
             return Err(Refusal::Exists(format!("a later correction of the calls of {name}")));
         }
         if corrections.is_empty() || corrections.len() > CORRECTIONS_MAX {
-            return Err(invalid("corrections", reason!(BadList, "are not 1 to {CORRECTIONS_MAX}")));
+            return Err(invalid(
+                "corrections",
+                reason!(
+                    BadList as out_of_range(least = 1, most = CORRECTIONS_MAX),
+                    "are not {least} to {CORRECTIONS_MAX}"
+                ),
+            ));
         }
         check_non_blank_len("reason", reason, ACTION_MAX)?;
         let reseller = self.reseller(tenant);

@@ -86,7 +86,10 @@ fn charge(
 ) -> Outcome {
     check_non_blank_len("text", text, ACTION_MAX)?;
     if amount.is_zero() || amount.max(amount.negated()) > AMOUNT_MAX {
-        return Err(invalid("amount", reason!(OutOfRange, "must not be zero, and at most 1,000,000,000")));
+        return Err(invalid(
+            "amount",
+            reason!(OutOfRange as at_most(most = "1,000,000,000"), "must not be zero, and at most {most}"),
+        ));
     }
     check_payable(amount, &state.known_tenant(tenant)?.currency)?;
     let entry = NewEntry::of(EntryKind::Charge, amount.negated(), text.to_owned());
@@ -110,7 +113,10 @@ fn write_off(
     let unpaid = state.billing.unpaid(&state.common, tenant, invoice)?;
     let amount = amount.unwrap_or(unpaid);
     if amount <= Money(0) || amount > unpaid {
-        return Err(invalid("amount", reason!(OutOfRange, "must be above zero, and at most {unpaid}")));
+        return Err(invalid(
+            "amount",
+            reason!(OutOfRange as positive_up_to(most = unpaid), "must be above zero, and at most {unpaid}"),
+        ));
     }
     if amount < unpaid {
         check_payable(amount, &state.known_tenant(tenant)?.currency)?;
@@ -129,7 +135,10 @@ fn write_off(
 
 fn check_payable(amount: Money, currency: &str) -> Result<(), Refusal> {
     if amount != amount.rounded(currency) {
-        return Err(invalid("amount", reason!(BadFormat, "has more decimal places than {currency}")));
+        return Err(invalid(
+            "amount",
+            reason!(BadFormat as too_many_decimals, "has more decimal places than {currency}"),
+        ));
     }
     Ok(())
 }

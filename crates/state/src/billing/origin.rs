@@ -119,13 +119,16 @@ impl Resource for AreaCode {
         if !matches!(self.npa.as_bytes(), [b'2'..=b'9', b'0'..=b'9', b'0'..=b'9']) {
             return Err(ValidationError::new(
                 "npa",
-                reason!(BadNumber, "is not an area code from 200 to 999"),
+                reason!(
+                    BadNumber as out_of_range(least = 200, most = 999),
+                    "is not an area code from {least} to {most}"
+                ),
             ));
         }
         if !matches!(self.state.as_bytes(), [] | [b'A'..=b'Z', b'A'..=b'Z']) {
             return Err(ValidationError::new(
                 "state",
-                reason!(BadFormat, "is not two capital letters, such as NY"),
+                reason!(BadFormat as expects(example = "NY"), "is not two capital letters, such as {example}"),
             ));
         }
         Ok(())

@@ -25,7 +25,10 @@ pub fn check_peppol_id(field: &'static str, id: &str) -> Result<(), ValidationEr
         return Err(unknown_scheme(field));
     }
     if !has_form_of(scheme, value) {
-        let why = reason!(BadFormat, "has a Peppol ID with a wrong length or wrong check digits");
+        let why = reason!(
+            BadFormat as bad_check_digits,
+            "has a Peppol ID with a wrong length or wrong check digits"
+        );
         return Err(ValidationError::new(field, why));
     }
     Ok(())
@@ -54,8 +57,8 @@ fn has_scheme(list: &str, id: &str) -> bool {
 
 fn unknown_scheme(field: &'static str) -> ValidationError {
     let why = reason!(
-        BadFormat,
-        "needs a Peppol ID with a known scheme, a colon and the identifier, such as 0088:5790000435968"
+        BadFormat as expects(example = "0088:5790000435968"),
+        "needs a Peppol ID with a known scheme, a colon and the identifier, such as {example}"
     );
     ValidationError::new(field, why)
 }

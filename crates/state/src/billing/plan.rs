@@ -211,7 +211,7 @@ impl Resource for Plan {
             }
         }
         if self.monthly < Money(0) {
-            return Err(ValidationError::new("monthly", reason!(OutOfRange, "is below zero")));
+            return Err(ValidationError::new("monthly", reason!(OutOfRange as negative, "is below zero")));
         }
         check_line("title", &self.title)?;
         check_line("description", &self.description)?;
@@ -223,7 +223,7 @@ impl Resource for Plan {
         if self.free_minutes > FREE_MINUTES_MAX {
             return Err(ValidationError::new(
                 "free_minutes",
-                reason!(OutOfRange, "are more than {FREE_MINUTES_MAX}"),
+                reason!(OutOfRange as at_most(most = FREE_MINUTES_MAX), "are more than {FREE_MINUTES_MAX}"),
             ));
         }
         let known = super::features::known_at(apply_version);

@@ -137,13 +137,16 @@ impl Rate {
     pub(super) fn check_conditions(&self) -> Result<(), ValidationError> {
         let prefix = &self.prefix;
         let why = if self.name.len() > RATE_NAME_MAX || self.name.contains(char::is_control) {
-            reason!(BadFormat, "have a name for {prefix} that is not one line of up to {RATE_NAME_MAX} bytes")
+            reason!(
+                BadFormat as too_long(most = RATE_NAME_MAX),
+                "have a name for {prefix} that is not one line of up to {RATE_NAME_MAX} bytes"
+            )
         } else if self.origins.len() > ORIGINS_MAX {
-            reason!(BadList, "have more than {ORIGINS_MAX} origins for {prefix}")
+            reason!(BadList as at_most(most = ORIGINS_MAX), "have more than {ORIGINS_MAX} origins for {prefix}")
         } else if let Some(origin) = self.origins.iter().find(|origin| check_e164("rates", origin).is_err()) {
             reason!(
-                BadNumber,
-                "have the origin {:?} for {prefix}, which is not a prefix such as +33",
+                BadNumber as expects(example = "+33"),
+                "have the origin {:?} for {prefix}, which is not a prefix such as {example}",
                 excerpt(origin)
             )
         } else {

@@ -141,7 +141,10 @@ impl Resource for RateDeck {
         }
         check_currency(&self.currency)?;
         if self.rates.len() > RATES_MAX {
-            return Err(ValidationError::new("rates", reason!(BadList, "are more than {RATES_MAX}")));
+            return Err(ValidationError::new(
+                "rates",
+                reason!(BadList as at_most(most = RATES_MAX), "are more than {RATES_MAX}"),
+            ));
         }
         for rate in &self.rates {
             check_e164("rates", &rate.prefix).map_err(|unfit| {
@@ -161,7 +164,7 @@ impl Resource for RateDeck {
         if self.peak.as_ref().is_some_and(|peak| peak.open.is_empty()) {
             return Err(ValidationError::new(
                 "peak",
-                reason!(Required, "has no hours, such as \"Mon-Fri 08:00-18:00\""),
+                reason!(Required as expects(example = "Mon-Fri 08:00-18:00"), "has no hours, such as \"{example}\""),
             ));
         }
         if self.peak.as_ref().is_some_and(|peak| !peak.holiday_lists.is_empty()) {
@@ -176,7 +179,10 @@ impl Resource for RateDeck {
         }
         check_import_map(self.import_map.as_deref().unwrap_or_default())?;
         if self.stream_per_minute.is_some_and(|price| price < Money(0)) {
-            return Err(ValidationError::new("stream_per_minute", reason!(OutOfRange, "is below zero")));
+            return Err(ValidationError::new(
+                "stream_per_minute",
+                reason!(OutOfRange as negative, "is below zero"),
+            ));
         }
         crate::sms::check_sms_rates(self.sms.as_deref().unwrap_or_default())?;
         let twice = self.rates.windows(2).find_map(|two| match two {
@@ -287,10 +293,7 @@ pub(crate) fn check_import_map(pairs: &[String]) -> Result<(), ValidationError> 
     if pairs.len() <= IMPORT_MAP_MAX && pairs.iter().all(is_pair) {
         return Ok(());
     }
-    let why = reason!(
-        BadList,
-        "must have at most {IMPORT_MAP_MAX} pairs FIELD=HEADER of up to {IMPORT_PAIR_BYTES_MAX} bytes"
-    );
+    let why = reason!(BadList as too_long(most = IMPORT_PAIR_BYTES_MAX), "must have at most {IMPORT_MAP_MAX} pairs FIELD=HEADER of up to {IMPORT_PAIR_BYTES_MAX} bytes");
     Err(ValidationError::new("import_map", why))
 }
 
@@ -300,11 +303,7 @@ pub(crate) fn check_currency(currency: &str) -> Result<(), ValidationError> {
     }
     Err(ValidationError::new(
         "currency",
-        reason!(
-            BadCurrency,
-            "is not an ISO 4217 code, such as GBP",
-            was = "is no ISO 4217 code, such as GBP"
-        ),
+        reason!(BadCurrency as expects(example = "GBP"), "is not an ISO 4217 code, such as {example}", was = "is no ISO 4217 code, such as GBP"),
     ))
 }
 

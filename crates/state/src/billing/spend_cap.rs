@@ -50,7 +50,7 @@ impl Resource for SpendCap {
         check_currency(&self.currency)?;
         for (field, limit) in [("daily", self.daily), ("monthly", self.monthly)] {
             if limit.is_some_and(|limit| limit < Money(0)) {
-                return Err(ValidationError::new(field, reason!(OutOfRange, "is below zero")));
+                return Err(ValidationError::new(field, reason!(OutOfRange as negative, "is below zero")));
             }
         }
         Ok(())

@@ -292,7 +292,9 @@ impl InvoiceSettings {
         let mut places = taxes.iter().map(|tax| &tax.place).chain(surcharges.iter().map(|one| &one.place));
         places.try_for_each(|place| check_line("account", place))?;
         if taxes.iter().any(|tax| tax.percent <= Money(0) || tax.percent > WHOLE) {
-            return error(reason!(OutOfRange, "has a tax that is not above 0 and at most 100 percent"));
+            return error(
+                reason!(OutOfRange as at_most(most = 100), "has a tax that is not above 0 and at most {most} percent"),
+            );
         }
         if taxes.iter().any(|tax| tax.on.iter().collect::<BTreeSet<_>>().len() < tax.on.len()) {
             return error(reason!(Duplicate, "has a tax that lists a kind of charge twice"));
@@ -334,7 +336,7 @@ fn check_names<'a>(
     names: impl Iterator<Item = &'a str>,
 ) -> Result<(), ValidationError> {
     if count > TAXES_MAX {
-        return error(reason!(BadList, "has more than {TAXES_MAX} {list}"));
+        return error(reason!(BadList as at_most(most = TAXES_MAX), "has more than {TAXES_MAX} {list}"));
     }
     let mut seen = BTreeSet::new();
     for name in names {

@@ -197,7 +197,7 @@ impl InvoiceSettings {
         if self.payment_term_days() > 365 {
             return Err(ValidationError::new(
                 "account",
-                reason!(OutOfRange, "has a payment term of more than 365 days"),
+                reason!(OutOfRange as at_most(most = 365), "has a payment term of more than {most} days"),
             ));
         }
         self.check_taxes()
@@ -326,13 +326,13 @@ impl AccountSettings {
         let error = |why: Reason| Err(ValidationError::new("account", why));
         let SpendLimits { daily, monthly, extension_daily } = self.spend_limits;
         if self.credit_limit < Money(0) {
-            return error(reason!(OutOfRange, "has a credit limit below zero"));
+            return error(reason!(OutOfRange as negative, "has a credit limit below zero"));
         }
         if [daily, monthly, extension_daily].into_iter().flatten().any(|limit| limit < Money(0)) {
-            return error(reason!(OutOfRange, "has a spend limit below zero"));
+            return error(reason!(OutOfRange as negative, "has a spend limit below zero"));
         }
         if self.survival_allowance.is_some_and(|allowance| allowance < Money(0)) {
-            return error(reason!(OutOfRange, "has a survival allowance below zero"));
+            return error(reason!(OutOfRange as negative, "has a survival allowance below zero"));
         }
         self.guard.check("account")?;
         if self.allow.contains(&NumberClass::Stream) {
@@ -360,7 +360,9 @@ impl AccountSettings {
         let Some(InvoiceSettings { address, email, tax_percent, .. }) = &self.invoices else { return Ok(()) };
         check_address("account", address)?;
         if !(Money(0)..=Money(100_000_000)).contains(tax_percent) {
-            return error(reason!(OutOfRange, "has a tax that is not 0 to 100 percent"));
+            return error(
+                reason!(OutOfRange as out_of_range(least = 0, most = 100), "has a tax that is not {least} to {most} percent"),
+            );
         }
         if email.is_empty() { Ok(()) } else { check_email("account", email) }
     }

@@ -129,9 +129,12 @@ pub fn importable_dates(now: ClusterTime) -> (String, String) {
 /// Accepts only the form `2026-01-15`, in which dates sort as text.
 pub(super) fn check_date(field: &str, text: &str) -> Result<(), Refusal> {
     let is_date = text.len() == 10 && text.parse::<Date>().is_ok_and(|date| date.to_string() == text);
-    is_date
-        .then_some(())
-        .ok_or_else(|| invalid(field, reason!(BadFormat, "is not a date such as 2026-01-15")))
+    is_date.then_some(()).ok_or_else(|| {
+        invalid(
+            field,
+            reason!(BadFormat as expects(example = "2026-01-15"), "is not a date such as {example}"),
+        )
+    })
 }
 
 impl BankCredit {
@@ -139,10 +142,13 @@ impl BankCredit {
         check_date("date", &self.date)?;
         check_date("value_date", &self.value_date)?;
         if self.date < *first || self.date > *last {
-            return Err(invalid("date", reason!(OutOfRange, "must be from {first} to {last}")));
+            return Err(invalid(
+                "date",
+                reason!(OutOfRange as out_of_range(least = first, most = last), "must be from {first} to {last}"),
+            ));
         }
         if self.amount <= Money(0) {
-            return Err(invalid("amount", reason!(OutOfRange, "must be above zero")));
+            return Err(invalid("amount", reason!(OutOfRange as not_positive, "must be above zero")));
         }
         check_len("currency", &self.currency, 3)?;
         check_len("reference", &self.reference, NAME_MAX)?;
@@ -250,7 +256,10 @@ fn import(
     transfers: &[NewTransfer],
 ) -> Result<(), Refusal> {
     if transfers.len() > IMPORTED_MAX {
-        return Err(invalid("transfers", reason!(BadList, "are more than {IMPORTED_MAX}")));
+        return Err(invalid(
+            "transfers",
+            reason!(BadList as at_most(most = IMPORTED_MAX), "are more than {IMPORTED_MAX}"),
+        ));
     }
     let dates = importable_dates(step.now);
     state.commerce.forget_transfers_before(owner, &dates.0);

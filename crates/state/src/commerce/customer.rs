@@ -247,7 +247,7 @@ pub(crate) fn set_standing(
     check_len("reason", reason, ACTION_MAX)?;
     if !by_operator && state.commerce.customer(tenant).hold.as_ref().is_some_and(|hold| hold.by_operator) {
         return Err(Refusal::Conflict(reason!(
-            NotAllowed,
+            NotAllowed as ask_provider,
             "the provider has set this tenant's standing; ask the provider"
         )));
     }

@@ -181,7 +181,7 @@ fn add_message(
 pub(crate) fn check_active(common: &Common, tenant: TenantId) -> Result<(), Refusal> {
     if common.is_staged(tenant) {
         return Err(Refusal::Conflict(reason!(
-            WrongState,
+            WrongState as ask_provider,
             "the tenant is staged; an operator must activate it first"
         )));
     }

@@ -95,7 +95,7 @@ impl Resource for DunningPolicy {
         if self.steps.len() > STEPS_MAX || !self.steps.is_sorted_by_key(|step| step.after_days) {
             return Err(ValidationError::new(
                 "steps",
-                reason!(BadList, "must be at most {STEPS_MAX}, in order of their days"),
+                reason!(BadList as at_most(most = STEPS_MAX), "must be at most {STEPS_MAX}, in order of their days"),
             ));
         }
         if self.on_balance && self.name != DEFAULT_POLICY {

@@ -33,7 +33,7 @@ pub(super) fn set(
     let former = state.commerce.customer(tenant).freeze.as_ref();
     if !by_operator && former.is_some_and(|former| former.by_operator) {
         return Err(Refusal::Conflict(reason!(
-            NotAllowed,
+            NotAllowed as ask_provider,
             "the provider has frozen this tenant; ask the provider"
         )));
     }

@@ -33,7 +33,8 @@ pub(super) fn save(
         state.known_tenant(owner)?;
     }
     check_len("source", source, SOURCE_MAX)?;
-    check_import_map(pairs).map_err(|_| invalid("map", reason!(BadList, "is too long to be saved")))?;
+    check_import_map(pairs)
+        .map_err(|_| invalid("map", reason!(BadList as oversized, "is too long to be saved")))?;
     let (maps, row) = (&mut state.commerce.import_maps, (owner, source.to_owned()));
     maps.remove(&row);
     if !pairs.is_empty() {

@@ -296,7 +296,9 @@ fn start_fixed_plan(state: &mut State, tenant: TenantId, now: ClusterTime) {
 /// Creates a tenant on probation, with its first order and payment. Returns the payment's ID, or 0.
 pub(crate) fn sign_up(state: &mut State, step: &mut ApplyStep<'_>, signup: &Signup) -> Result<u64, Refusal> {
     let page = state.find::<SignupPage>(TenantId::PROVIDER, &signup.page);
-    let page = page.ok_or_else(|| invalid("page", reason!(UnknownReference, "does not exist")))?.clone();
+    let page = page
+        .ok_or_else(|| invalid("page", reason!(UnknownReference as not_found, "does not exist")))?
+        .clone();
     let newest = state.commerce.customers.values().rev().filter(|one| one.signup_page == page.name);
     let today = newest.take_while(|one| one.signed_up.is_some_and(|at| step.now.since_ms(at) < DAY_MS));
     if today.count() >= page.daily_limit as usize {

@@ -104,16 +104,13 @@ impl Resource for HepCollector {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         if self.endpoint().is_none() {
-            let why = reason!(
-                BadHost,
-                "must be HOST or HOST:PORT without a scheme, such as homer.example.com:9060"
-            );
+            let why = reason!(BadHost as expects(example = "homer.example.com:9060"), "must be HOST or HOST:PORT without a scheme, such as {example}");
             return Err(ValidationError::new("address", why));
         }
         if self.password.0.len() > PASSWORD_MAX || self.password.0.chars().any(char::is_control) {
             return Err(ValidationError::new(
                 "password",
-                reason!(BadFormat, "must be at most 128 bytes on one line"),
+                reason!(BadFormat as too_long(most = 128), "must be at most {most} bytes on one line"),
             ));
         }
         let is_method =

@@ -130,7 +130,7 @@ impl IdentityProvider {
         }
         Err(ValidationError::new(
             "issuer",
-            reason!(BadUrl, "must be an https:// URL without a query, such as https://accounts.google.com"),
+            reason!(BadUrl as expects(example = "https://accounts.google.com"), "must be an https:// URL without a query, such as {example}"),
         ))
     }
 
@@ -138,12 +138,12 @@ impl IdentityProvider {
         let fits = |b: u8| b.is_ascii_alphanumeric() || b".-".contains(&b);
         let is_domain = |domain: &str| (1..=HOST_MAX).contains(&domain.len()) && domain.bytes().all(fits);
         let why = if let Some(odd) = self.domains.iter().find(|domain| !is_domain(domain)) {
-            reason!(BadHost, "has {:?}; write only the part after the @, such as example.com", excerpt(odd))
+            reason!(BadHost as bad_value(value = excerpt(odd), example = "example.com"), "has {value:?}; write only the part after the @, such as {example}")
         } else if self.domains.len() > DOMAINS_MAX {
-            reason!(BadList, "are more than {DOMAINS_MAX}")
+            reason!(BadList as at_most(most = DOMAINS_MAX), "are more than {DOMAINS_MAX}")
         } else if self.domains.is_empty() && (self.default_role.is_some() || self.trust_email) {
             reason!(
-                Required,
+                Required as required,
                 "are missing; list your e-mail domains to create users or to trust their addresses"
             )
         } else {
@@ -186,13 +186,13 @@ impl Resource for IdentityProvider {
         if self.client_id.is_empty() {
             return Err(ValidationError::new(
                 "client_id",
-                reason!(Required, "is missing; copy it from the application's registration"),
+                reason!(Required as required, "is missing; copy it from the application's registration"),
             ));
         }
         if self.client_secret.0.len() > URI_MAX || self.client_secret.0.chars().any(char::is_control) {
             return Err(ValidationError::new(
                 "client_secret",
-                reason!(BadFormat, "must be at most {URI_MAX} bytes on one line"),
+                reason!(BadFormat as too_long(most = URI_MAX), "must be at most {URI_MAX} bytes on one line"),
             ));
         }
         self.check_domains()
@@ -221,10 +221,7 @@ impl Resource for IdentityProvider {
         {
             return Ok(());
         }
-        let why = reason!(
-            TooMany,
-            "exceeds the limit of {PROVIDERS_PER_OWNER_MAX} identity providers; delete one first"
-        );
+        let why = reason!(TooMany as limit_reached(most = PROVIDERS_PER_OWNER_MAX), "exceeds the limit of {PROVIDERS_PER_OWNER_MAX} identity providers; delete one first");
         Err(ValidationError::new("name", why))
     }
 

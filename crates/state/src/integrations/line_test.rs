@@ -137,7 +137,10 @@ impl LineTest {
             return Err(Refusal::LimitReached { name: "runs of one link".to_owned(), limit: STARTS_MAX });
         }
         if !(1..=self.calls).contains(&run.calls_max) || run.steady_calls > run.calls_max {
-            return Err(invalid("calls", reason!(OutOfRange, "must be 1 to {}", self.calls)));
+            return Err(invalid(
+                "calls",
+                reason!(OutOfRange as out_of_range(least = 1, most = self.calls), "must be {least} to {most}"),
+            ));
         }
         let worth = |run: &Run| (!run.steps.is_empty(), !run.periods.is_empty(), run.updated);
         let least = self.runs.iter().enumerate().min_by_key(|(_, run)| worth(run)).map(|(at, _)| at);
@@ -188,7 +191,10 @@ impl LineTests {
     ) -> Result<(), Refusal> {
         check_non_blank_len("name", &link.name, DISPLAY_NAME_MAX)?;
         if !(1..=CALLS_MAX).contains(&link.calls) {
-            return Err(invalid("calls", reason!(OutOfRange, "must be 1 to {CALLS_MAX}")));
+            return Err(invalid(
+                "calls",
+                reason!(OutOfRange as out_of_range(least = 1, most = CALLS_MAX), "must be {least} to {CALLS_MAX}"),
+            ));
         }
         if link.owner != TenantId::PROVIDER {
             common.known_tenant(link.owner)?;

@@ -74,8 +74,7 @@ impl Resource for MicrosoftApp {
         {
             return Ok(());
         }
-        let why =
-            reason!(TooMany, "exceeds the limit of {APPS_PER_TENANT_MAX} Microsoft apps; delete one first");
+        let why = reason!(TooMany as limit_reached(most = APPS_PER_TENANT_MAX), "exceeds the limit of {APPS_PER_TENANT_MAX} Microsoft apps; delete one first");
         Err(ValidationError::new("name", why))
     }
 

@@ -184,7 +184,7 @@ pub(crate) fn check_overrides(shares: &BTreeMap<String, u32>) -> Result<(), Vali
         let why = match Share::named(name).map(Share::terms) {
             None => reason!(UnknownReference, "has {:?}, which is not the name of a share", excerpt(name)),
             Some(terms) if terms.is_capped && *limit > terms.standard => {
-                reason!(OutOfRange, "has {name}, which must be at most {}", terms.standard)
+                reason!(OutOfRange as at_most(most = terms.standard), "has {name}, which must be at most {most}")
             }
             Some(_) => continue,
         };

@@ -59,13 +59,14 @@ impl SipLogin {
                 && text.bytes().all(|b| matches!(b, b' '..=b'~') && !matches!(b, b'"' | b'\\'))
         };
         if !is_quotable(&self.username, USERNAME_MAX) || self.username.contains([' ', ':']) {
-            return Some(reason!(
-                BadName,
-                "user name is not 1 to {USERNAME_MAX} ASCII characters without spaces, quotes and colons"
-            ));
+            return Some(
+                reason!(BadName as bad_name(most = USERNAME_MAX), "user name is not 1 to {USERNAME_MAX} ASCII characters without spaces, quotes and colons"),
+            );
         }
         if !is_quotable(&self.realm, HOST_MAX) {
-            return Some(reason!(BadName, "realm is not 1 to {HOST_MAX} ASCII characters without quotes"));
+            return Some(
+                reason!(BadName as bad_name(most = HOST_MAX), "realm is not 1 to {HOST_MAX} ASCII characters without quotes"),
+            );
         }
         if self.secret.is_none() {
             return Some(reason!(Required, "password is missing"));
@@ -112,13 +113,16 @@ impl Extension {
     /// Validates the extension's own password and its logins.
     pub(crate) fn check_passwords(&self) -> Result<(), ValidationError> {
         if self.secret.is_none() && self.logins().is_empty() {
-            return Err(ValidationError::new("password", reason!(Required, "is missing")));
+            return Err(ValidationError::new("password", reason!(Required as required, "is missing")));
         }
         if let Some(why) = self.secret.fault() {
             return Err(ValidationError::new("password_digest", why));
         }
         if self.logins().len() > LOGINS_MAX {
-            return Err(ValidationError::new("logins", reason!(BadList, "are more than {LOGINS_MAX}")));
+            return Err(ValidationError::new(
+                "logins",
+                reason!(BadList as at_most(most = LOGINS_MAX), "are more than {LOGINS_MAX}"),
+            ));
         }
         for (at, login) in self.logins().iter().enumerate() {
             if let Some(why) = login.fault() {

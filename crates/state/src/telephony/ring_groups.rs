@@ -112,7 +112,7 @@ impl RingGroups {
                     if !find(name)?.has_member(member) {
                         return Err(invalid(
                             "member",
-                            reason!(UnknownReference, "is not a member of {name}"),
+                            reason!(UnknownReference as not_a_member, "is not a member of {name}"),
                         ));
                     }
                 }

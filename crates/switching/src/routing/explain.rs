@@ -11,7 +11,7 @@ use tandem_state::emergency::{CallingPhone, LocatedBy, Whereabouts};
 use tandem_state::numbers::dial_plan::is_short;
 use tandem_state::numbers::service::{self, ServiceCost};
 use tandem_state::trunks::is_pbx_full;
-use tandem_state::{CallDirection, Cause, Party, TenantId};
+use tandem_state::{CallDirection, Cause, Message, Party, TenantId, message};
 
 use super::dial_plan;
 use crate::context::NodeContext;
@@ -31,7 +31,7 @@ pub use walk::{Member, Ring};
 const ANONYMOUS: &str = "anonymous";
 
 /// The name and finding of each step. The names are part of the API.
-type Steps = Vec<(&'static str, String)>;
+type Steps = Vec<(&'static str, Message)>;
 
 /// The predicted outcome of a call, with its reasons.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -77,46 +77,72 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     let (options, called) = feature_codes::with_options(ctx.view, tenant, guest, dialled);
     let from = if ctx.view.is_emergency(tenant, called) { phone } else { guest };
     if phone != from {
-        steps.push(("guest", format!("{from} is hot desking at {phone}, so {from} is the caller")));
+        steps.push((
+            "guest",
+            message!(
+                hot_desking(guest = from, phone),
+                "{from} is hot desking at {phone}, so {from} is the caller"
+            ),
+        ));
     }
     let night_mode = tandem_state::config::NightMode::with_code(ctx.view, tenant, dialled);
-    steps.extend(
-        night_mode.map(|mode| ("feature", format!("{dialled} toggles the night mode {}", mode.name))),
-    );
+    steps.extend(night_mode.map(|mode| {
+        (
+            "feature",
+            message!(
+                toggles_night_mode(dialled, name = mode.name),
+                "{dialled} toggles the night mode {name}"
+            ),
+        )
+    }));
     let code = CodeTable::of(ctx.view, tenant).find(dialled).filter(|_| night_mode.is_none());
-    steps.extend(
-        code.map(|(feature, _)| ("feature", format!("{dialled} has the code of `{}`", feature.name()))),
-    );
+    steps.extend(code.map(|(feature, _)| {
+        ("feature", message!(has_feature_code(dialled), "{dialled} has the code of `{}`", feature.name()))
+    }));
     let (with_options, dialled) = (dialled, called);
     let extension = ctx.view.extension(tenant, from);
     let name = extension.map_or_else(String::new, |extension| extension.name.clone());
     let party = Party { number: from.to_owned(), name };
     if let Some(entry) = blocking_entry(ctx.view, tenant, from).filter(|_| extension.is_none()) {
-        steps.push(("blocklist", format!("the entry {entry} blocks calls from {from}")));
+        steps.push((
+            "blocklist",
+            message!(caller_blocked(entry, from), "the entry {entry} blocks calls from {from}"),
+        ));
         let status = refusal::response_for(Cause::CallerBlocked).status;
         return Explanation::refused(steps, Cause::CallerBlocked, status);
     }
     if extension.is_none() {
         steps.push((
             "caller",
-            format!("{from} is not an extension of this tenant, and {dialled} is none of its DIDs"),
+            message!(
+                foreign_number(dialled),
+                "{from} is not an extension of this tenant, and {dialled} is none of its DIDs"
+            ),
         ));
         return Explanation::refused(steps, Cause::Forbidden, 403);
     }
     let (made, limit) = ctx.view.calls.calls_placed(&ctx.view.common, tenant, from);
-    steps.push(("caller", format!("{from} is using {made} of {limit} concurrent call(s)")));
+    steps.push((
+        "caller",
+        message!(calls_in_use(from, made, limit), "{from} is using {made} of {limit} concurrent call(s)"),
+    ));
     let is_emergency = ctx.view.is_emergency(tenant, dialled);
     if !ctx.lease.is_valid && !is_emergency {
         steps.push((
             "node",
-            "this node has no lease (for example, no quorum) and accepts only emergency calls".to_owned(),
+            message!(
+                no_lease,
+                "this node has no lease (for example, no quorum) and accepts only emergency calls"
+            ),
         ));
         return Explanation::refused(steps, Cause::NodeLost, 503);
     }
     if ctx.view.lone().is_some() && !is_emergency {
-        let limits =
-            "in survival mode: this node calls only national numbers, and its allowance is the credit";
-        steps.push(("node", limits.to_owned()));
+        let limits = message!(
+            survival_mode,
+            "in survival mode: this node calls only national numbers, and its allowance is the credit"
+        );
+        steps.push(("node", limits));
     }
     if let Some(outcome) = explain_pickup(ctx, &mut steps, tenant, from, dialled) {
         return Explanation { steps, outcome, members: Vec::new() };
@@ -124,17 +150,24 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     let is_full = is_at_limit(ctx, &mut steps, tenant)
         || extension.is_some_and(|own| is_pbx_full(&ctx.view.common, &ctx.view.calls, tenant, own, None));
     if ctx.view.is_off_net(tenant) {
-        steps.push(("staged", "the tenant is staged: no outbound calls but emergency calls".to_owned()));
+        steps.push((
+            "staged",
+            message!(staged, "the tenant is staged: no outbound calls but emergency calls"),
+        ));
     }
     match ctx.view.commerce.standing(&ctx.view.common, tenant) {
         Standing::Active => {}
         Standing::Restricted => steps.push((
             "account",
-            "restricted: no outbound calls but emergency calls and free service numbers".to_owned(),
+            message!(
+                restricted,
+                "restricted: no outbound calls but emergency calls and free service numbers"
+            ),
         )),
-        Standing::Suspended | Standing::Terminated => {
-            steps.push(("account", "suspended: only emergency calls and free service numbers".to_owned()))
-        }
+        Standing::Suspended | Standing::Terminated => steps.push((
+            "account",
+            message!(suspended, "suspended: only emergency calls and free service numbers"),
+        )),
     }
     let external = dial_plan::external(ctx.view, tenant, dialled)
         .or_else(|| service::dialled(ctx.view, tenant, dialled));
@@ -143,7 +176,13 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         external.as_ref().is_some_and(|one| one.service_cost(ctx.view, tenant) == Some(ServiceCost::Free));
     match external {
         Some(external) if is_emergency => {
-            steps.push(("number", format!("{dialled} is an emergency number: no limits or charges apply")));
+            steps.push((
+                "number",
+                message!(
+                    dials_emergency(dialled),
+                    "{dialled} is an emergency number: no limits or charges apply"
+                ),
+            ));
             explain_location(ctx, &mut steps, tenant, phone);
             let place =
                 Whereabouts::of(ctx.view, tenant, CallingPhone::of_extension(ctx.view, tenant, phone));
@@ -162,12 +201,21 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
             let number = &external.number;
             steps.push((
                 "number",
-                format!("{dialled} is the free service number {number}: it needs no rate or credit"),
+                message!(
+                    dials_free_number(dialled),
+                    "{dialled} is the free service number {number}: it needs no rate or credit"
+                ),
             ));
             explain_trunks(ctx, &mut steps, (tenant, from), rated_call(ctx, tenant, from, number), &external);
         }
         Some(external) => {
-            steps.push(("number", format!("{dialled} is the external number {}", external.number)));
+            steps.push((
+                "number",
+                message!(
+                    dials_external(dialled, number = external.number),
+                    "{dialled} is the external number {number}"
+                ),
+            ));
             explain_options(ctx, &mut steps, tenant, from, options);
             let chosen = options.caller_id.and_then(|key| trunks::chosen_caller_id(ctx.view, tenant, key));
             explain_outbound(ctx, &mut steps, (tenant, from), chosen.unwrap_or(from), &external);
@@ -175,7 +223,10 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         None => {
             steps.push(("number", own(ctx, tenant, dialled)));
             if trunks::is_barred_in_house(ctx.view, tenant, from, dialled) {
-                steps.push(("extension", format!("the `call_barring` of {from} denies this number")));
+                steps.push((
+                    "extension",
+                    message!(barred(from), "the `call_barring` of {from} denies this number"),
+                ));
             }
         }
     }
@@ -184,10 +235,13 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     if is_locked {
         steps.push((
             "pin",
-            format!("the PIN of {from} is locked for up to 30 minutes after too many wrong entries"),
+            message!(
+                pin_locked(from, minutes = 30),
+                "the PIN of {from} is locked for up to {minutes} minutes after too many wrong entries"
+            ),
         ));
     } else if asks_pin {
-        steps.push(("pin", format!("{from} requires its PIN before an outbound call")));
+        steps.push(("pin", message!(asks_pin(from), "{from} requires its PIN before an outbound call")));
     }
     let caller = Caller { own: Some(&party), is_pin_verified: true, is_dialled: true, ..Caller::default() };
     let has_capacity = is_emergency || (made < limit && !is_locked && !is_full);
@@ -218,11 +272,17 @@ pub fn explain_inbound(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, to: 
     let routed = if callback.is_some() {
         steps.push((
             "caller",
-            format!("{to} has made an emergency call, so this call counts as its callback"),
+            message!(
+                emergency_callback(to),
+                "{to} has made an emergency call, so this call counts as its callback"
+            ),
         ));
         Ok(Route::to_flow(Party { number: to.to_owned(), name: String::new() }, callback))
     } else if let Some(entry) = blocking_entry(ctx.view, tenant, from) {
-        steps.push(("blocklist", format!("the entry {entry} blocks calls from {from}")));
+        steps.push((
+            "blocklist",
+            message!(caller_blocked(entry, from), "the entry {entry} blocks calls from {from}"),
+        ));
         Err(Cause::CallerBlocked)
     } else if is_at_limit(ctx, &mut steps, tenant) {
         Err(Cause::LimitReached)
@@ -247,9 +307,12 @@ fn conclude(mut walk: Walk<'_>, mut steps: Steps, routed: Result<Route, Cause>) 
 fn is_at_limit(ctx: &NodeContext<'_>, steps: &mut Steps, tenant: TenantId) -> bool {
     let limit = ctx.view.tenant(tenant).and_then(|config| config.limits.calls);
     let reached = limit.filter(|limit| ctx.view.calls.slots_of(&ctx.view.common, tenant) >= *limit);
-    steps.extend(
-        reached.map(|limit| ("limit", format!("the tenant is using all of its {limit} concurrent call(s)"))),
-    );
+    steps.extend(reached.map(|limit| {
+        (
+            "limit",
+            message!(all_calls_in_use(limit), "the tenant is using all of its {limit} concurrent call(s)"),
+        )
+    }));
     reached.is_some()
 }
 
@@ -263,18 +326,21 @@ fn explain_pickup(
 ) -> Option<Outcome> {
     let code = feature_codes::parse(ctx.view, tenant, dialled)?;
     let nothing = match code {
-        FeatureCode::Park(_) => format!("no call is parked in {dialled}"),
-        FeatureCode::PickUp(_) => "no call rings that could be picked up".to_owned(),
-        FeatureCode::CallPull => format!("{by} has no call to pull"),
+        FeatureCode::Park(_) => message!(slot_empty(slot = dialled), "no call is parked in {dialled}"),
+        FeatureCode::PickUp(_) => message!(nothing_to_pick_up, "no call rings that could be picked up"),
+        FeatureCode::CallPull => message!(nothing_to_pull(by), "{by} has no call to pull"),
         _ => return None,
     };
     let is_talking = || crate::features::linked_calls::bridged_legs(ctx.view, tenant, by).next().is_some();
     let parks = matches!(code, FeatureCode::Park(_)) && is_talking();
     let (found, outcome) = match feature_codes::find_pickup(ctx.view, tenant, by, code) {
-        Some(taken) => (format!("{by} takes over a call"), Outcome::Call(taken.call.id.to_string())),
-        None if parks => {
-            (format!("{nothing}, so {by} can park its call"), Outcome::Flow("Parking".to_owned()))
+        Some(taken) => {
+            (message!(takes_call(by), "{by} takes over a call"), Outcome::Call(taken.call.id.to_string()))
         }
+        None if parks => (
+            message!(can_park(slot = dialled, by), "{nothing}, so {by} can park its call"),
+            Outcome::Flow("Parking".to_owned()),
+        ),
         None => (nothing, Outcome::Refused(Cause::UnknownNumber, 404)),
     };
     steps.push(("pickup", found));
@@ -290,32 +356,47 @@ fn explain_options(
     options: CallOptions<'_>,
 ) {
     let presented = match options.caller_id {
-        Some(key) => trunks::chosen_caller_id(ctx.view, tenant, key).unwrap_or("none: no DID has that key"),
-        None => tandem_state::numbers::caller_id::presented(ctx.view, tenant, from)
-            .unwrap_or("none: the tenant has no DID"),
+        Some(key) => trunks::chosen_caller_id(ctx.view, tenant, key)
+            .ok_or_else(|| message!(no_did_for_key, "none: no DID has that key")),
+        None => tandem_state::numbers::caller_id::presented(ctx.view, tenant, from).ok_or_else(no_did),
     };
     let withheld = if options.is_withheld { ", withheld from the callee" } else { "" };
-    steps.push(("caller_id", format!("{presented}{withheld}")));
-    steps.extend(options.account_code.map(|code| ("account_code", code.to_owned())));
+    let presented = presented.map_or_else(|none| none, |number| presents(number, options.is_withheld));
+    steps.push(("caller_id", presented.between("", withheld)));
+    steps.extend(options.account_code.map(|code| ("account_code", code.into())));
+}
+
+fn presents(number: &str, is_withheld: bool) -> Message {
+    message!(presents(number, is_withheld), "{number}")
+}
+
+fn no_did() -> Message {
+    message!(no_did, "none: the tenant has no DID")
 }
 
 /// The number and address of an emergency call from the extension's phone that has registered last.
 fn explain_location(ctx: &NodeContext<'_>, steps: &mut Steps, tenant: TenantId, from: &str) {
     let place = Whereabouts::of(ctx.view, tenant, CallingPhone::of_extension(ctx.view, tenant, from));
-    let location = place.location.map_or_else(String::new, |(location, by)| {
-        let by = match by {
-            LocatedBy::Pbx => "by the PBX's number",
-            LocatedBy::Device => "by the phone's device",
-            LocatedBy::Network => "by the phone's network",
-            LocatedBy::Extension => "the extension's location",
-            LocatedBy::Default => "the default location",
-        };
-        format!("{} ({by}): ", location.name)
-    });
-    let address =
-        place.address.map_or_else(|| "no address is known".to_owned(), |address| address.lines().join(", "));
-    steps.push(("caller_id", place.callback.unwrap_or("none: the tenant has no DID").to_owned()));
-    steps.push(("location", location + &address));
+    let address = match place.address.map(|address| address.lines().join(", ")) {
+        Some(address) => message!(emergency_address(address), "{address}"),
+        None => message!(no_emergency_address, "no address is known"),
+    };
+    let located = match place.location {
+        Some((location, by)) => {
+            let (by, words) = match by {
+                LocatedBy::Pbx => ("pbx", "by the PBX's number"),
+                LocatedBy::Device => ("device", "by the phone's device"),
+                LocatedBy::Network => ("network", "by the phone's network"),
+                LocatedBy::Extension => ("extension", "the extension's location"),
+                LocatedBy::Default => ("default", "the default location"),
+            };
+            let name = &location.name;
+            address.with("location", name).with("located_by", &by).between(&format!("{name} ({words}): "), "")
+        }
+        None => address,
+    };
+    steps.push(("caller_id", place.callback.map_or_else(no_did, |number| presents(number, false))));
+    steps.push(("location", located));
 }
 
 /// Routes the call, and then makes the checks that `apply` would make.
@@ -345,24 +426,26 @@ fn reservation_refusal(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, rout
 }
 
 /// Describes a number that is not external.
-fn own(ctx: &NodeContext<'_>, tenant: TenantId, dialled: &str) -> String {
+fn own(ctx: &NodeContext<'_>, tenant: TenantId, dialled: &str) -> Message {
     let has_rules = ctx.view.tenant(tenant).is_some_and(|config| config.dial_rules.is_some());
     let is_known = ctx.view.extension(tenant, dialled).is_some()
         || routing::route(ctx.view, ctx.here, tenant, "", dialled)
             .map_or_else(|refused| refused.cause, |_| Cause::NormalClearing)
             != Cause::UnknownNumber;
     match (is_known, has_rules) {
-        (true, _) => format!("{dialled} is one of the tenant's own numbers"),
+        (true, _) => message!(own_number(dialled), "{dialled} is one of the tenant's own numbers"),
         (false, _) if is_short(dialled) && ctx.view.fallback_trunk(tenant).is_some() => {
-            format!("{dialled} is not one of the tenant's numbers here")
+            message!(foreign_number(dialled), "{dialled} is not one of the tenant's numbers here")
         }
         (false, true) => {
-            format!(
+            message!(
+                not_external(dialled),
                 "{dialled} is not one of the tenant's numbers, and dial_rules do not make it an external number"
             )
         }
         (false, false) => {
-            format!(
+            message!(
+                lacks_plus(dialled),
                 "{dialled} is not one of the tenant's numbers; without dial_rules, external numbers need a +"
             )
         }
@@ -384,7 +467,10 @@ fn outcome_of_route(
             let number = &route.to.number;
             steps.push((
                 "fallback",
-                format!("{number} has no phone here, so {trunk} takes the call to the old system"),
+                message!(
+                    falls_back(number, trunk),
+                    "{number} has no phone here, so {trunk} takes the call to the old system"
+                ),
             ));
         }
         walk.note_unused_rules(&route.to.number, steps);
@@ -403,11 +489,20 @@ fn outcome_of_route(
     let mut instead = onward.as_deref();
     if let Some((pbx, other)) = position.pbx() {
         if is_reachable(pbx) {
-            steps.push(("pbx", format!("PBX {pbx} is reachable; if it is not, calls fail over to {other}")));
+            steps.push((
+                "pbx",
+                message!(
+                    pbx_up(pbx, other),
+                    "PBX {pbx} is reachable; if it is not, calls fail over to {other}"
+                ),
+            ));
             walk.note(pbx, Ring::Rings, None);
             return Outcome::Extension(pbx.to_owned());
         }
-        steps.push(("pbx", format!("PBX {pbx} is unreachable, so calls fail over to {other}")));
+        steps.push((
+            "pbx",
+            message!(pbx_down(pbx, other), "PBX {pbx} is unreachable, so calls fail over to {other}"),
+        ));
         instead = Some(other);
     }
     if let Some((written, external)) =
@@ -415,7 +510,10 @@ fn outcome_of_route(
     {
         steps.push((
             "forward",
-            format!("{} forwards the call to {} and pays for it", payer.number, external.number),
+            message!(
+                forwards(from = payer.number, to = external.number),
+                "{from} forwards the call to {to} and pays for it"
+            ),
         ));
         explain_outbound(ctx, steps, (tenant, payer.number.as_str()), &payer.number, &external);
         return match decide(ctx, tenant, caller, written) {

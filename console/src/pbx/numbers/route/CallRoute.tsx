@@ -82,7 +82,9 @@ function Present({ number, from, isInbound, passed = [] }: PresentProps): ReactN
     const goesOn = next && !passed.includes(next) && passed.length < NUMBERS_MAX;
     // An outside caller cannot dial an internal number, so the server explains only who rings behind it.
     const isExplained = goesOn && (!isInbound || isDid(next));
-    const words = new Set(steps.flatMap(({ step, found }) => (step === "caller" ? [] : found.split(/[\s,;]+/))));
+    const words = new Set(
+      steps.flatMap(({ step, message }) => (step === "caller" ? [] : Object.values(message.params).flat())),
+    );
     const further = outcome === "flow" && !isExplained ? members.filter((one) => !words.has(one.number)) : [];
     const texts = further.map((one) => memberText(one, name));
     const ringing = texts.length > 0 ? [{ label: t("Who rings"), icon: Users, lines: texts }] : [];

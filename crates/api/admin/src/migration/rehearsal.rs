@@ -16,7 +16,7 @@ use tandem_api_core::workers::abandonable;
 use tandem_sheets::old_cdrs::{self, OldCall, Tally};
 use tandem_sheets::{ImportError, Mapping};
 use tandem_state::config::{Extension, Number, Tenant};
-use tandem_state::{State, TenantId};
+use tandem_state::{Message, State, TenantId};
 use utoipa::IntoParams;
 
 /// An unknown number of more digits counts as an external one.
@@ -79,8 +79,11 @@ fn run(
     listed: usize,
     is_abandoned: &dyn Fn() -> bool,
 ) -> Result<CdrRehearsalView, Problem> {
-    let mut view =
-        CdrRehearsalView { layout: cdrs.layout.to_owned(), notes: cdrs.notes, ..Default::default() };
+    let mut view = CdrRehearsalView {
+        layout: cdrs.layout.to_owned(),
+        notes: Message::texts(&cdrs.notes),
+        ..Default::default()
+    };
     let mut distinct = BTreeMap::<Dialled<'_>, Tally>::new();
     for (call, tally) in &cdrs.calls {
         view.rows += tally.rows;

@@ -141,7 +141,7 @@ pub(crate) async fn remove(
             lost.len()
         )
     });
-    Ok(Warned::new(done, Vec::from_iter(warning)))
+    Ok(Warned::new(done, Vec::from_iter(warning.map(Into::into))))
 }
 
 /// Requires an operator, writes the audit record, and then makes the membership change.

@@ -19,9 +19,9 @@ use tandem_api_core::views::ObjectView;
 use tandem_api_core::views::audio::speech::{SpeechTestView, TenantSpeechView};
 use tandem_integrations::speech::{Channels, SpeechClient, prompt_sets};
 use tandem_media::audio::decode_wav;
-use tandem_state::TenantId;
 use tandem_state::config::{Object, Resource, SpeechService, SpeechSettings, Tenant};
 use tandem_state::speech::Language;
+use tandem_state::{TenantId, message};
 use utoipa::ToSchema;
 
 use super::objects;
@@ -135,7 +135,10 @@ async fn speak(api: &Api, session: &Session, tenant: &str, text: &str) -> Result
     if !(1..=TEXT_CHARACTERS_MAX).contains(&text.chars().count()) {
         return Err(Problem::invalid(
             "text",
-            format!("text must have 1 to {TEXT_CHARACTERS_MAX} characters"),
+            message!(
+                bad_line(least = 1, most = TEXT_CHARACTERS_MAX),
+                "text must have {least} to {TEXT_CHARACTERS_MAX} characters"
+            ),
         ));
     }
     let client =

@@ -15,6 +15,7 @@ use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, hand
 use tandem_api_core::views::CallView;
 use tandem_state::calls::{ControlAction, Playback};
 use tandem_state::config::{Object, UserRole};
+use tandem_state::message;
 
 use self::bodies::{DtmfBody, HandoverBody, HandoverTarget, OptionalJson, PartyBody, PlayBody, TransferBody};
 use self::order::{Controlled, ControlledCall};
@@ -117,7 +118,7 @@ async fn play(api: Shared, _: Exclusive, Path(path): CallPath, request: JsonRequ
     if call.view().find::<Object>(call.tenant(), &prompt).is_none() && !Object::is_built_in_prompt(&prompt) {
         return Err(Problem::invalid(
             "prompt",
-            "no such prompt; name a built-in one, or upload the file first",
+            message!(not_found, "no such prompt; name a built-in one, or upload the file first"),
         ));
     }
     let action = ControlAction::Play(Some(Playback { prompt, repeats }));
@@ -200,7 +201,10 @@ async fn handover(
     let (leg, extension) =
         own.ok_or_else(|| Problem::invalid("party", "only an extension can be handed over"))?;
     if only.is_some_and(|own| own != extension.number) {
-        return Err(Problem::forbidden("you can hand over only your own side of a call"));
+        return Err(Problem::forbidden(message!(
+            only_own_extension,
+            "you can hand over only your own side of a call"
+        )));
     }
     let usual = if leg.mobile().is_some() { HandoverTarget::Phones } else { HandoverTarget::Mobile };
     let action = match body.to.unwrap_or(usual) {

@@ -15,8 +15,8 @@ use tandem_api_core::views::{SimulationView, StepView};
 use tandem_state::config::{Callflow, ConfigChange, Number, NumberTarget, Resource};
 use tandem_state::hours::{Circumstances, Fact, Lookup};
 use tandem_state::numbers::dial_plan;
-use tandem_state::simulation::{SimulatedCaller, TranscriptLine, simulate};
-use tandem_state::{State, TenantId};
+use tandem_state::simulation::{SimulatedCaller, TranscriptLine, continuing_text, simulate};
+use tandem_state::{Message, State, TenantId, message};
 use utoipa::ToSchema;
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -84,7 +84,10 @@ pub(crate) async fn run(
     }
     let at = match body.at {
         Some(text) => text.parse::<DateTime>().map_err(|_| {
-            Problem::invalid("at", "expected a local time such as 2026-12-24T18:30".to_owned())
+            Problem::invalid(
+                "at",
+                message!(expects(example = "2026-12-24T18:30"), "expected a local time such as {example}"),
+            )
         })?,
         None => {
             let now = i64::try_from(api.cluster.now().0).ok();
@@ -124,27 +127,26 @@ pub(crate) async fn run(
     );
     let steps = transcript
         .into_iter()
-        .map(|TranscriptLine { step, text, dialled, .. }| StepView {
-            step,
-            found: destination(&dialled).unwrap_or(text),
+        .map(|TranscriptLine { step, text, dialled, .. }| {
+            StepView::new(step, destination(&dialled).unwrap_or(text))
         })
         .collect();
     Ok(session.respond(SimulationView { steps }))
 }
 
 /// Describes where a call goes on if it dials the number of a call flow, queue or conference. No phone rings then.
-fn destination(view: &State, id: TenantId, dialled: &[String]) -> Option<String> {
+fn destination(view: &State, id: TenantId, dialled: &[String]) -> Option<Message> {
     let [number] = dialled else { return None };
     let public = || view.find::<Number>(id, &dial_plan::external(view, id, number)?.number);
     let own =
         view.find::<Number>(id, number).or_else(public).filter(|_| view.extension(id, number).is_none())?;
-    let (noun, name) = match &own.to {
-        NumberTarget::Flow(name) => ("call flow", name),
+    let (kind, name) = match &own.to {
+        NumberTarget::Flow(name) => ("flow", name),
         NumberTarget::Queue(name) => ("queue", name),
-        NumberTarget::RingGroup(name) => ("ring group", name),
-        NumberTarget::Room(name) => ("conference", name),
-        NumberTarget::Mailbox(number) => ("mailbox", number),
+        NumberTarget::RingGroup(name) => ("ring_group", name),
+        NumberTarget::Room(name) => ("room", name),
+        NumberTarget::Mailbox(number) => ("voicemail", number),
         NumberTarget::Extension(_) => return None,
     };
-    Some(format!("the call continues in the {noun} {name}"))
+    continuing_text(kind, name)
 }

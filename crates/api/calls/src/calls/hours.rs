@@ -14,9 +14,9 @@ use tandem_api_core::views::calls::hours::{
     HolidayCountriesView, HolidayCountryView, HolidayRegionView, NightModeStateView, PublicHolidayView,
     PublicHolidaysView,
 };
-use tandem_state::ClusterTime;
 use tandem_state::config::NightMode;
 use tandem_state::hours::public_holidays::{Country, YEARS};
+use tandem_state::{ClusterTime, message};
 use utoipa::{IntoParams, ToSchema};
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -51,7 +51,10 @@ async fn switch(
     let (now, is_repeat) = (api.cluster.now(), is_repeated(&session, key.as_ref()));
     let end = body.until.as_deref().map(parse_end).transpose()?;
     if end.is_some_and(|end| !body.active || (end <= now && !is_repeat)) {
-        return Err(Problem::invalid("until", "the end must be in the future, and needs `active: true`"));
+        return Err(Problem::invalid(
+            "until",
+            message!(incompatible, "the end must be in the future, and needs `active: true`"),
+        ));
     }
     let change = |session: &Session| -> Result<NightMode, Problem> {
         let (mode, (_, config)) = (find::<NightMode>(session, &tenant, &name)?, session.tenant(&tenant)?);
@@ -64,7 +67,10 @@ async fn switch(
 
 fn parse_end(text: &str) -> Result<ClusterTime, Problem> {
     let ms = text.parse::<Timestamp>().ok().and_then(|at| u64::try_from(at.as_millisecond()).ok());
-    let why = "expected an RFC 3339 time, such as 2026-12-25T07:00:00+01:00";
+    let why = message!(
+        expects(example = "2026-12-25T07:00:00+01:00"),
+        "expected an RFC 3339 time, such as {example}"
+    );
     ms.map(ClusterTime).ok_or_else(|| Problem::invalid("until", why))
 }
 

@@ -16,6 +16,7 @@ use tandem_api_core::session::Session;
 use tandem_api_core::warnings::Warned;
 use tandem_callflow::reason;
 use tandem_state::config::{Kind, Number, ScheduledCall, UserRole};
+use tandem_state::message;
 use tandem_state::numbers::dial_plan::leads_out;
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -83,7 +84,10 @@ async fn replace(api: &Api, wanted: Replacement) -> Result<Warned<JsonResponse<V
     if identity.role < UserRole::TenantAdmin
         && text_of("by").or_else(|| text_of("calls")) != Some(&identity.extension)
     {
-        return Err(Problem::forbidden("`by`, or `calls` if `by` is omitted, must be your own extension"));
+        return Err(Problem::forbidden(message!(
+            only_own_extension,
+            "`by`, or `calls` if `by` is omitted, must be your own extension"
+        )));
     }
     may_change(&wanted.session, &wanted.tenant, &wanted.key)?;
     if let (Some(calls), None) = (text_of("calls"), text_of("at"))
@@ -105,7 +109,7 @@ fn check_invited(session: &Session, tenant: &str, number: &str) -> Result<(), Pr
     }
     Err(Problem::refused_value(
         "calls",
-        &reason!(BadNumber, "is not an extension, a number of the tenant or a PSTN number"),
+        &reason!(BadNumber as needs_number, "is not an extension, a number of the tenant or a PSTN number"),
     ))
 }
 
@@ -130,7 +134,10 @@ fn may_change(session: &Session, tenant: &str, id: &str) -> Result<(), Problem> 
     let known = session.view.find::<ScheduledCall>(tenant, id).filter(|one| one.callback.is_none());
     let belongs_to_another = known.is_some_and(|one| one.calling_extension() != session.identity.extension);
     if session.identity.role == UserRole::Supervisor && belongs_to_another {
-        return Err(Problem::forbidden("the scheduled call belongs to another user"));
+        return Err(Problem::forbidden(message!(
+            only_own_extension,
+            "the scheduled call belongs to another user"
+        )));
     }
     Ok(())
 }

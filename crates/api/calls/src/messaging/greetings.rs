@@ -17,7 +17,7 @@ use tandem_api_core::workers::blocking;
 use tandem_callflow::GreetingKind;
 use tandem_state::config::{ConfigChange, Extension, Object, SharedMailbox};
 use tandem_state::messaging::legacy;
-use tandem_state::{Command, TenantId};
+use tandem_state::{Command, TenantId, message};
 use utoipa::ToSchema;
 
 use crate::audio::objects;
@@ -127,7 +127,10 @@ pub(crate) async fn upload(
     let id = check_access(&session, &tenant, &mailbox)?;
     let name = Object::greeting_name(&mailbox, kind_named(&kind)?);
     if legacy::predates_mailboxes(&session.view) {
-        return Err(Problem::conflict("mailboxes have greetings once all nodes are upgraded"));
+        return Err(Problem::conflict(message!(
+            ask_provider,
+            "mailboxes have greetings once all nodes are upgraded"
+        )));
     }
     let bytes =
         blocking(move || media_file::prepare(bytes)).await?.map_err(tandem_api_core::files::refusal)?;

@@ -17,6 +17,7 @@ use tandem_api_core::warnings::Warned;
 use tandem_api_core::{resources, stored_audio};
 use tandem_state::bundles::{BundleRow, BundledItem};
 use tandem_state::config::{ConfigChange, VoicemailMessage};
+use tandem_state::message;
 use tandem_state::shares::has_mailbox_room;
 use tandem_state::speech::AudioKind::Voicemail;
 use utoipa::ToSchema;
@@ -152,7 +153,10 @@ pub(crate) async fn forward(
         return Err(Problem::invalid("to", "give the number of another extension or shared mailbox"));
     }
     if !has_mailbox_room(&session.view, tenant) {
-        return Err(Problem::conflict("the tenant has no room for more voicemail; delete some messages"));
+        return Err(Problem::conflict(message!(
+            storage_full,
+            "the tenant has no room for more voicemail; delete some messages"
+        )));
     }
     let copy = message.copy_for(&body.to);
     let view = view_of(&session, name, &BundledItem::Message(copy.clone()).into())?;

@@ -13,6 +13,7 @@ use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, hand
 use tandem_api_core::session::Session;
 use tandem_api_core::time::rfc3339;
 use tandem_state::config::{Resource, User, UserRole};
+use tandem_state::message;
 use tandem_state::queues::{QueueAction, ReportPeriod};
 use utoipa::ToSchema;
 
@@ -113,7 +114,10 @@ async fn subscribe(
         return Err(Problem::not_found(format!("no user {user}")));
     }
     if every.is_some() && !tandem_api_core::password_link::has_mail_relay(&session.view) {
-        return Err(Problem::conflict("your provider has no mail relay, so nothing can be mailed"));
+        return Err(Problem::conflict(message!(
+            ask_provider,
+            "your provider has no mail relay, so nothing can be mailed"
+        )));
     }
     let done = execute(&api, &session, key, QueueAction::Subscribe(user, every).of(tenant)).await?;
     Ok(NoContent { position: done.position })

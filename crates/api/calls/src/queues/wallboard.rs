@@ -209,7 +209,7 @@ async fn create_link(
 ) -> Result<JsonResponse<DisplayLinkView>, Problem> {
     let ((tenant, _), name) = (session.tenant(&tenant_name)?, body.name.trim().to_owned());
     if name.is_empty() {
-        return Err(Problem::refused_value("name", &reason!(Required, "is missing")));
+        return Err(Problem::refused_value("name", &reason!(Required as required, "is missing")));
     }
     let queues =
         if body.queues.is_empty() { session.identity.queues.clone() } else { Vec::from_iter(body.queues) };

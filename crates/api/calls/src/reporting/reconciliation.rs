@@ -19,16 +19,15 @@ use tandem_api_core::views::{CallDifferenceView, ImportColumnView, ReconciledSum
 use tandem_api_core::workers::abandonable;
 use tandem_cluster::archive::ArchiveError;
 use tandem_sheets::carrier_cdrs::{self, Basis, Bill, CallKey, MARGIN_MS, Number, OwnCall, Rules, Sums};
+use tandem_sheets::{Answer, advise};
 use tandem_state::billing::InboundUsage;
 use tandem_state::config::{RateDeck, Trunk};
-use tandem_state::{CallDirection, Cdr, ClusterTime, State, TenantId};
+use tandem_state::{CallDirection, Cdr, ClusterTime, Message, State, TenantId, message};
 use utoipa::{IntoParams, ToSchema};
 
 const DIFFERENCES_DEFAULT: usize = 1_000;
 const DIFFERENCES_MAX: usize = 100_000;
 
-const NOTHING_MATCHES: &str = "no call of the file matches a CDR; check the trunk, the direction, the time zone, \
-    and the format of the numbers (--map country=44 or --map strip=PREFIX)";
 const ABANDONED: &str = "the request has ended";
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -129,8 +128,10 @@ impl Job {
         }
         let listed_max = options.max_differences.unwrap_or(DIFFERENCES_DEFAULT);
         if listed_max > DIFFERENCES_MAX {
-            let why =
-                format!("at most {DIFFERENCES_MAX} differences are listed at once; use skip for the rest");
+            let why = message!(
+                at_most(most = DIFFERENCES_MAX),
+                "at most {DIFFERENCES_MAX} differences are listed at once; use skip for the rest"
+            );
             return Err(Problem::bad_parameter("max_differences", why));
         }
         let source = (TenantId::PROVIDER, Some(format!("trunk {name}")));
@@ -169,10 +170,16 @@ impl Job {
         let rules = Rules { period, tolerance_s: self.tolerance_s, has_prices };
         let result = carrier_cdrs::compare(&mut calls, &mut own, &rules);
         if outside > 0 {
-            report.notes.push(format!("calls of the file that are outside the period: {outside}"));
+            report.notes.push(message!(
+                outside_period(count = outside),
+                "calls of the file that are outside the period: {outside}"
+            ));
         }
         if result.total.only_carrier == result.total.carrier_calls {
-            report.notes.push(NOTHING_MATCHES.to_owned());
+            report.notes.push(advise!(
+ message!(nothing_matches, "no call of the file matches a CDR; check the trunk, the direction, the time zone, and the \
+                     format of the numbers"),
+ " ({} or {})", Answer::open("country", "44"), Answer::open("strip", "PREFIX")));
         }
         let mut destinations: Vec<(String, Sums)> = result.destinations.into_iter().collect();
         destinations.sort_by_key(|(_, sums)| Reverse(sums.excess.unsigned_abs()));
@@ -188,7 +195,8 @@ impl Job {
             difference_count: result.differences.len(),
             differences: listed.map(|one| CallDifferenceView::of(one, basis, has_prices)).collect(),
             columns: report.columns.into_iter().map(ImportColumnView::of).collect(),
-            notes: report.notes,
+            notes: Message::texts(&report.notes),
+            note_messages: report.notes,
         })
     }
 

@@ -2,6 +2,7 @@
 //! keeps working, and with it the browser phone and its emergency calls.
 
 use tandem_state::config::UserRole;
+use tandem_state::message;
 
 use crate::problem::{ErrorCode, Problem};
 use crate::session::Session;
@@ -13,6 +14,6 @@ pub fn check(Session { identity, view, .. }: &Session) -> Result<(), Problem> {
     }
     Err(Problem::new(
         ErrorCode::AccountFrozen,
-        "the account is frozen, so you can only read and pay; contact your provider",
+        message!(ask_provider, "the account is frozen, so you can only read and pay; contact your provider"),
     ))
 }

@@ -1,8 +1,8 @@
 //! The rules for adding, changing and deleting users.
 
-use tandem_state::TenantId;
 use tandem_state::commerce::{legacy, recipients};
 use tandem_state::config::{User, UserRole};
+use tandem_state::{Message, TenantId, message};
 
 use crate::problem::Problem;
 use crate::session::Session;
@@ -48,7 +48,7 @@ pub(super) fn keep_an_admin(
 }
 
 /// Names the API tokens that a user has created and that outlive the user.
-pub(super) fn remaining_tokens(session: &Session, owner: TenantId, email: &str) -> Option<String> {
+pub(super) fn remaining_tokens(session: &Session, owner: TenantId, email: &str) -> Option<Message> {
     let view = &*session.view;
     view.find::<User>(owner, email).filter(|user| !user.unconfirmed)?;
     let remaining = view.config().tokens.iter().filter(|((of, _), token)| {
@@ -59,7 +59,11 @@ pub(super) fn remaining_tokens(session: &Session, owner: TenantId, email: &str) 
     });
     let ids: Vec<&str> = remaining.map(|(_, token)| token.id.as_str()).collect();
     let warning = || {
-        format!("user {email} has created tokens that keep working until you revoke them: {}", ids.join(", "))
+        message!(
+            tokens_remain(email, tokens = ids),
+            "user {email} has created tokens that keep working until you revoke them: {}",
+            ids.join(", ")
+        )
     };
     (!ids.is_empty()).then(warning)
 }

@@ -5,6 +5,7 @@ use std::sync::OnceLock;
 
 use serde_json::{Value, json};
 use tandem_billing::cdr::csv::COLUMNS as CDR_COLUMNS;
+use tandem_state::{Message, message};
 
 use super::selection::FieldPath;
 use crate::problem::Problem;
@@ -68,7 +69,7 @@ pub(super) async fn searched(route: &Route, query: &str) -> Option<&'static List
 }
 
 /// A warning for each condition that the list has no field for. Released programs send these, so they are no error.
-pub(crate) async fn ignored_conditions(route: &Route, query: &str) -> Vec<String> {
+pub(crate) async fn ignored_conditions(route: &Route, query: &str) -> Vec<Message> {
     if route.list == ListKind::No {
         return Vec::new();
     }
@@ -85,7 +86,12 @@ pub(crate) async fn ignored_conditions(route: &Route, query: &str) -> Vec<String
     };
     let ignored = CONDITIONS.iter().filter(|(name, _)| is_given(name) && lacks(name));
     ignored
-        .map(|(name, _)| format!("{name} was ignored, because the items of this list have no such field"))
+        .map(|(name, _)| {
+            message!(
+                condition_ignored(name),
+                "{name} was ignored, because the items of this list have no such field"
+            )
+        })
         .collect()
 }
 

@@ -2,6 +2,8 @@
 
 use std::time::Instant;
 
+use tandem_state::message;
+
 use super::cursor::{Cursor, KEY_BYTES_MAX};
 use super::order::{Boundary, Order, Ties};
 use super::routes::ListRoute;
@@ -138,7 +140,10 @@ impl Search {
                 }
             }
             if self.is_archive && order.count() > SORTED_MAX {
-                let why = format!("more than {SORTED_MAX} records match; narrow the search, or omit sort");
+                let why = message!(
+                    at_most(most = SORTED_MAX),
+                    "more than {SORTED_MAX} records match; narrow the search, or omit sort"
+                );
                 return Err(Problem::bad_parameter("sort", why));
             }
             if is_last {

@@ -5,7 +5,7 @@ use std::any::Any;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::ownership::owner_of;
 use tandem_state::config::{DynResource, Issuer, Plan, RateDeck, Tenant, UserRole};
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, message};
 
 use super::is_deck_offered;
 use crate::problem::Problem;
@@ -29,9 +29,10 @@ pub fn manages(session: &Session, one: &DynResource) -> bool {
 pub fn admit(session: &Session, one: &mut DynResource, former: Option<&DynResource>) -> Result<(), Problem> {
     let (view, seller) = (&*session.view, seller(session)?);
     if seller.account.is_none() || !seller.reseller.is_empty() {
-        return Err(Problem::conflict(
-            "your own tenant needs an account directly with the provider; ask your provider",
-        ));
+        return Err(Problem::conflict(message!(
+            ask_provider,
+            "your own tenant needs an account directly with the provider; ask your provider"
+        )));
     }
     if !former.is_some_and(|former| manages(session, former)) {
         let prefix = format!("{}.", seller.name);

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tandem_state::commerce::NumberState;
 use tandem_state::config::{DigestRestriction, Extension, Number, NumberTarget, ReferenceReport};
 use tandem_state::emergency::setup;
-use tandem_state::{AuthFailure, State, TenantId};
+use tandem_state::{AuthFailure, Message, State, TenantId, message};
 use utoipa::ToSchema;
 
 use super::{DecisionView, StepView, variant_name};
@@ -32,9 +32,15 @@ pub struct MigrationView {
     /// Collisions. The numbers that have two meanings, or that another system serves.
     /// Example: `["tenant acme: 112 is an emergency number and an internal number"]`.
     pub collisions: Vec<String>,
+    /// Collision messages. `collisions`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub collision_messages: Vec<Message>,
     /// Warnings. The references that lead nowhere, and the gaps in the settings for emergency calls.
     /// Example: `["tenant acme has no location for emergency calls: add one under locations"]`.
     pub warnings: Vec<String>,
+    /// Warning messages. `warnings`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warning_messages: Vec<Message>,
     /// Numbers. The tenant's DIDs and internal numbers.
     pub numbers: Vec<MigrationNumberView>,
     /// Arrived. How many of `phones` are registered. Example: `18`.
@@ -81,18 +87,26 @@ impl MigrationView {
         let mut warnings = ReferenceReport { state, is_for_operator: true }.dangling(tenant);
         warnings.extend(setup::warnings(state, tenant).into_iter().filter(|one| !collisions.contains(one)));
         if state.tenant(tenant).is_some_and(|config| config.account.is_none()) {
-            warnings.push("the tenant has no `account`, so none of its calls is charged".to_owned());
+            warnings
+                .push(message!(no_account, "the tenant has no `account`, so none of its calls is charged"));
         }
         if state.all_of::<Extension>(tenant).next().is_none() {
-            warnings.push("the tenant has no extension; if its load has failed, load it again".to_owned());
+            warnings.push(message!(
+                no_extensions,
+                "the tenant has no extension; if its load has failed, load it again"
+            ));
         }
         let numbers = || state.all_of::<Number>(tenant);
         let held = state.numbers.held();
         let is_porting =
             |did: &&Number| held.get(&did.number).is_some_and(|one| one.state == NumberState::PortingIn);
         let porting = numbers().filter(is_porting);
-        collisions
-            .extend(porting.map(|did| format!("{} is being ported, so another provider has it", did.number)));
+        collisions.extend(porting.map(|did| {
+            message!(
+                being_ported(number = did.number),
+                "{number} is being ported, so another provider has it"
+            )
+        }));
         let arrived = phones.iter().filter(|phone| phone.arrived).count();
         MigrationView {
             state: if state.is_staged(tenant) { staged } else { "active" }.to_owned(),
@@ -101,8 +115,10 @@ impl MigrationView {
             has_report: cutover.report.is_some(),
             active_calls: state.calls.count_of(tenant),
             opening_balance: cutover.opening_balance.map(|balance| balance.to_string()),
-            collisions,
-            warnings,
+            collisions: Message::texts(&collisions),
+            collision_messages: collisions,
+            warnings: Message::texts(&warnings),
+            warning_messages: warnings,
             numbers: numbers()
                 .map(|one| MigrationNumberView { number: one.number.clone(), to: one.to.clone() })
                 .collect(),

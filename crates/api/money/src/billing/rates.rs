@@ -27,7 +27,7 @@ use tandem_sheets::rates::{RateSheet, Target, Version};
 use tandem_sheets::{ImportError, Limits, Mapping};
 use tandem_state::billing::rates::{PriceChange, Rates};
 use tandem_state::config::{ConfigChange, Kind, RateDeck, RateTable, Reference, Resource};
-use tandem_state::{ClusterTime, Command, FileHash, State, TenantId};
+use tandem_state::{ClusterTime, Command, FileHash, Message, State, TenantId, message};
 use utoipa::IntoParams;
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -110,7 +110,7 @@ pub(crate) async fn import(
     }
     legacy::fit_to_cluster(&session.view, &mut sheet)?;
     if sheet.first.since < api.cluster.now() && options.since.is_some() {
-        sheet.report.notes.push(BACKDATED.to_owned());
+        sheet.report.notes.push(BACKDATED.into());
     }
     sheet.report.notes.extend(scheduled_versions(&session.view, &deck, &sheet));
     let previous = rates_before(&api, &session.view, &deck, sheet.first.since).await?;
@@ -164,8 +164,10 @@ fn check_resellers_dates(
     let scheduled: BTreeSet<ClusterTime> =
         times.filter(|since| *since > now.plus_ms(LOAD_DELAY_MS)).collect();
     if scheduled.len() > RESELLER_SCHEDULED_MAX {
-        return Err(Problem::conflict(format!(
-            "the deck can have at most {RESELLER_SCHEDULED_MAX} future versions; withdraw one, or use fewer dates"
+        return Err(Problem::conflict(message!(
+            at_most(most = RESELLER_SCHEDULED_MAX),
+            "the deck can have at most {RESELLER_SCHEDULED_MAX} future versions; withdraw one, or use \
+                 fewer dates"
         )));
     }
     Ok(())
@@ -189,7 +191,9 @@ async fn read_sheet(
 ) -> Result<RateSheet, Problem> {
     let saved = deck.import_map.as_ref().filter(|_| mapping.is_empty() && !is_saved);
     let mapping = saved.map_or(Ok(mapping), |pairs| Mapping::from_pairs(pairs)).map_err(ImportError::from)?;
-    let note = saved.map(|pairs| format!("the deck's saved mapping applies: {}", pairs.join(", ")));
+    let note = saved.map(|pairs| {
+        message!(saved_mapping(pairs), "the deck's saved mapping applies: {}", pairs.join(", "))
+    });
     let previous = rates_before(api, &session.view, &deck.name, since).await?;
     let limits = if session.is_operator() { Limits::OPERATOR } else { Limits::of_tenant(bytes.len()) };
     let currency = deck.currency.clone();
@@ -206,14 +210,14 @@ async fn read_sheet(
 }
 
 /// One note for each version of an earlier import that will replace the sheet's rates.
-fn scheduled_versions(view: &State, deck: &str, sheet: &RateSheet) -> Vec<String> {
+fn scheduled_versions(view: &State, deck: &str, sheet: &RateSheet) -> Vec<Message> {
     let is_replaced = |table: &RateTable| sheet.later.iter().any(|version| version.since == table.since);
     let scheduled =
         view.rate_tables(deck).filter(|table| table.since > sheet.first.since && !is_replaced(table));
     let note = |table: &RateTable| {
-        format!(
-            "version {} of an earlier import replaces these rates at {}",
-            table.since.0,
+        message!(
+            version_scheduled(version = table.since.0.to_string()),
+            "version {version} of an earlier import replaces these rates at {}",
             rfc3339(table.since)
         )
     };
@@ -270,7 +274,8 @@ fn preview(sheet: &RateSheet, previous: &Rates) -> RateImportView {
         rows: row_count(&first.rates),
         unread_columns: unread.take(IGNORED_COLUMNS_MAX).map(|column| column.header.clone()).collect(),
         columns: report.columns.iter().cloned().map(ImportColumnView::of).collect(),
-        notes: report.notes.clone(),
+        notes: Message::texts(&report.notes),
+        note_messages: report.notes.clone(),
         later: std::iter::once(first).chain(later).zip(later).map(later_view).collect(),
         ..diff(&first.rates, previous)
     }

@@ -19,7 +19,7 @@ use tandem_cluster::archive::{ArchiveError, CdrQuery};
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{Corrected, RefundRoom, legacy};
 use tandem_state::bounds::CORRECTIONS_MAX;
-use tandem_state::{ClusterTime, Command, Correction, EntryKind, State, TenantId};
+use tandem_state::{ClusterTime, Command, Correction, EntryKind, State, TenantId, message};
 use utoipa::ToSchema;
 
 use super::corrections::OldRates;
@@ -85,8 +85,15 @@ pub(crate) async fn rerate(
 ) -> Result<JsonResponse<RerateView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
     let time = |name: &'static str, text: &str| {
-        let invalid_time =
-            || Problem::invalid(name, "expected an RFC 3339 time such as 2027-01-01T00:00:00Z");
+        let invalid_time = || {
+            Problem::invalid(
+                name,
+                message!(
+                    expects(example = "2027-01-01T00:00:00Z"),
+                    "expected an RFC 3339 time such as {example}"
+                ),
+            )
+        };
         parse_rfc3339(text).ok_or_else(invalid_time)
     };
     let since = time("since", &body.since)?;
@@ -105,7 +112,10 @@ pub(crate) async fn rerate(
     let found = blocking(move || rated(&known, id, &payers, during, prices)).await??;
     let RerateResult { examined, unpriced, changes: wanted } = found;
     if wanted.len() > CORRECTIONS_MAX {
-        let why = format!("more than {CORRECTIONS_MAX} calls would change price; choose a shorter period");
+        let why = message!(
+            at_most(most = CORRECTIONS_MAX),
+            "more than {CORRECTIONS_MAX} calls would change price; choose a shorter period"
+        );
         return Err(Problem::invalid("since", why));
     }
     let (mut changes, mut old_rates, mut reduced) = (Vec::new(), OldRates::default(), 0);

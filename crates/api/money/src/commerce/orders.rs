@@ -17,7 +17,7 @@ use tandem_api_core::session::Session;
 use tandem_api_core::views::commerce::order::{OrderBody, OrderItemBody, OrderView};
 use tandem_state::commerce::{ItemKind, Order, OrderState, TenantAction};
 use tandem_state::config::{Callflow, Conference, Extension, NumberTarget, PostalAddress, Queue};
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, message};
 use utoipa::IntoParams;
 
 use crate::commerce::{act, provider_page, record_id, tenant_page};
@@ -149,8 +149,12 @@ pub(crate) fn check_destination(
         NumberTarget::Room(key) => ("conference room", key, state.find::<Conference>(tenant, key).is_some()),
     };
     let key = tandem_state::bounds::truncate(key, 64);
-    let missing =
-        || Problem::invalid(field, format!("the {noun} {key} does not exist; create it, or choose another"));
+    let missing = || {
+        Problem::invalid(
+            field,
+            message!(missing(name = key), "the {noun} {key} does not exist; create it, or choose another"),
+        )
+    };
     if exists { Ok(()) } else { Err(missing()) }
 }
 
@@ -190,9 +194,10 @@ async fn cancel(
 fn check_undo(session: &Session, order: &Order) -> Result<(), Problem> {
     let has_handset = order.items.iter().any(|item| item.kind == ItemKind::Hardware);
     if has_handset && order.state <= OrderState::Completed && !session.is_operator() {
-        return Err(Problem::forbidden(
-            "only the provider can take back an order with a handset; ask your provider",
-        ));
+        return Err(Problem::forbidden(message!(
+            ask_provider,
+            "only the provider can take back an order with a handset; ask your provider"
+        )));
     }
     Ok(())
 }

@@ -27,7 +27,7 @@ use tandem_state::billing::NumberSeries;
 use tandem_state::billing::money::Money;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::{Action, NewPayment, Payment, PaymentMethod, PaymentState, TenantAction};
-use tandem_state::{Reply, State, TenantId};
+use tandem_state::{Reply, State, TenantId, message};
 
 type PaymentResult = Result<JsonResponse<PaymentView>, Problem>;
 
@@ -196,7 +196,11 @@ fn return_url(
         return Ok(format!("{console}/t/{}/billing", session.view.tenant_name(tenant)));
     };
     let is_absolute = url.parse::<Uri>().is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")));
-    let invalid =
-        || Problem::invalid("return_url", "return_url must be a URL that starts with https:// or http://");
+    let invalid = || {
+        Problem::invalid(
+            "return_url",
+            message!(needs_url, "return_url must be a URL that starts with https:// or http://"),
+        )
+    };
     is_absolute.then_some(url).ok_or_else(invalid)
 }

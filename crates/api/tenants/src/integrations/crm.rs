@@ -18,8 +18,8 @@ use tandem_api_core::response::JsonResponse;
 use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use tandem_api_core::views::integrations::crm::{CrmOffer, CrmRecord, LookupResult, TestLookup};
 use tandem_integrations::crm::{self, Connection};
-use tandem_state::TenantId;
 use tandem_state::config::{Crm, CrmTemplate};
+use tandem_state::{TenantId, message};
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(offers), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Whole);
@@ -80,7 +80,13 @@ async fn test_lookup(
         return Err(Problem::conflict("this CRM's template has no lookup; it only logs calls"));
     }
     let number = crm::searchable_number(&body.number, own.dial_rules.as_ref()).ok_or_else(|| {
-        Problem::invalid("number", "number must have 6 to 20 digits, such as +44 20 7946 0321")
+        Problem::invalid(
+            "number",
+            message!(
+                expects(example = "+44 20 7946 0321"),
+                "number must have 6 to 20 digits, such as {example}"
+            ),
+        )
     })?;
     let began = Instant::now();
     let result = crm::test_lookup(&api.egress, &session.view, connection, &number).await;

@@ -17,7 +17,7 @@ use tandem_sheets::phones::{self, Phone, PhoneList};
 use tandem_sheets::{ImportError, Limits, Mapping};
 use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::{Device, Resource, ValidationError};
-use tandem_state::{State, TenantId};
+use tandem_state::{Message, State, TenantId, message};
 use utoipa::IntoParams;
 
 /// Maximum number of devices in the response.
@@ -105,21 +105,23 @@ impl Importer<'_> {
         for phone in &phones {
             match self.device(phone) {
                 Ok(device) => devices.push(device),
-                Err((value, cause)) => errors.add(phone.line, "", value, &cause),
+                Err((value, cause)) => errors.add(phone.line, "", value, cause),
             }
         }
         errors.check()?;
+        let notes = Vec::from_iter(report.notes.into_iter().chain(self.unsupported(&devices)));
         let view = DeviceImportView {
             rows: u32::try_from(devices.len()).unwrap_or(u32::MAX),
             devices: devices.iter().take(DEVICES_SHOWN_MAX).map(ImportedDeviceView::of).collect(),
             columns: report.columns.into_iter().map(ImportColumnView::of).collect(),
-            notes: report.notes.into_iter().chain(self.unsupported(&devices)).collect(),
+            notes: Message::texts(&notes),
+            note_messages: notes,
         };
         Ok((devices, view))
     }
 
     /// The device for a row, or the invalid value and the cause.
-    fn device<'p>(&self, phone: &'p Phone) -> Result<Device, (&'p str, String)> {
+    fn device<'p>(&self, phone: &'p Phone) -> Result<Device, (&'p str, Message)> {
         let existing = self.state.find::<Device>(self.tenant, &phone.mac);
         let mut device = Device { mac: phone.mac.clone(), ..existing.cloned().unwrap_or_default() };
         if let Some(vendor) = [&phone.vendor, &self.options.vendor].into_iter().find(|text| !text.is_empty())
@@ -130,24 +132,34 @@ impl Importer<'_> {
             device.model = phones::slug(model);
         }
         if !phone.extension.is_empty() {
-            let unknown = || (phone.extension.as_str(), "is not an extension of the tenant".to_owned());
+            let unknown = || {
+                (
+                    phone.extension.as_str(),
+                    message!(not_an_extension(number = phone.extension), "is not an extension of the tenant"),
+                )
+            };
             self.state.extension(self.tenant, &phone.extension).ok_or_else(unknown)?;
             device.extension = Some(phone.extension.clone());
         }
         let checked = device.complete(existing, self.domain, &HostEnv).and_then(|()| device.check());
-        checked
-            .map(|()| device)
-            .map_err(|ValidationError { field, why }| ("", format!("{field} {}", render(&why))))
+        checked.map(|()| device).map_err(|ValidationError { field, why }| {
+            let why = render(&why).between(&format!("{field} "), "");
+            match field {
+                "vendor" | "model" => ("", message!(needs_default(setting = field), "{why}")),
+                _ => ("", why.with("setting", &field)),
+            }
+        })
     }
 
     /// One note for each vendor whose phones cannot be provisioned.
-    fn unsupported(&self, devices: &[Device]) -> Vec<String> {
+    fn unsupported(&self, devices: &[Device]) -> Vec<Message> {
         let mut counts = BTreeMap::<&str, usize>::new();
         for device in devices.iter().filter(|device| !self.vendors.contains(&device.vendor.as_str())) {
             *counts.entry(&device.vendor).or_default() += 1;
         }
-        let note = |(vendor, count)| {
-            format!(
+        let note = |(vendor, count): (&str, usize)| {
+            message!(
+                vendor_unsupported(vendor, count),
                 "the vendor {vendor} has no provisioning template, so its phones ({count}) get no settings; templates \
                  exist for {}",
                 self.vendors.join(", ")

@@ -72,9 +72,8 @@ fn check_domains(tenant: &Tenant, brand: &Brand) -> Result<(), Problem> {
     for ((field, new), old) in ["url", "mail_from"].into_iter().zip(domains(brand)).zip(former) {
         if new != old && !new.as_ref().is_none_or(is_own) {
             let why = reason!(
-                NotAllowed,
-                "must be within {}; your provider can enter another domain",
-                tenant.domain
+                NotAllowed as domain_outside(domain = tenant.domain),
+                "must be within {domain}; your provider can enter another domain"
             );
             return Err(Problem::refused_value(field, &why));
         }

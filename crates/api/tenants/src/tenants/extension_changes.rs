@@ -16,6 +16,7 @@ use tandem_api_core::warnings::{self, Warned};
 use tandem_api_core::workers::blocking;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, Kind};
+use tandem_state::message;
 use utoipa::ToSchema;
 
 /// A larger patch, copied into each extension, would take much memory before the command is refused for its size.
@@ -48,7 +49,10 @@ impl ExtensionChangeBody {
             return Err(Problem::invalid(*secret, format!("set {secret} for each extension by itself")));
         }
         if serde_json::to_vec(&self.patch).map_err(|_| Problem::internal())?.len() > PATCH_BYTES_MAX {
-            return Err(Problem::invalid("patch", "the patch has more than 16 KiB"));
+            return Err(Problem::invalid(
+                "patch",
+                message!(too_large(most = 16, unit = "KiB"), "the patch has more than {most} {unit}"),
+            ));
         }
         Ok(())
     }

@@ -14,7 +14,7 @@ use tandem_encoding::{ApplyVersion, decode};
 use tandem_state::bounds::FILE_MAX;
 use tandem_state::config::{Proxy, Secret};
 use tandem_state::moves::{ArrivalStep, DepartureStep, Destination, MoveAction, SipAddress};
-use tandem_state::{Reply, Role, State, Transport};
+use tandem_state::{Reply, Role, State, Transport, message};
 use utoipa::IntoParams;
 
 const ITEM_MAX: usize = FILE_MAX as usize;
@@ -45,10 +45,16 @@ pub(crate) async fn start(
     session.tenant(&tenant)?;
     let urls: Vec<&str> = body.to.split(',').map(|url| url.trim().trim_end_matches('/')).collect();
     if !urls.iter().all(|url| url.starts_with("https://") || url.starts_with("http://")) {
-        return Err(Problem::invalid("to", "is not a URL that begins with https:// or http://"));
+        return Err(Problem::invalid(
+            "to",
+            message!(needs_url, "is not a URL that begins with https:// or http://"),
+        ));
     }
     if body.sip.len() > SIP_MAX {
-        return Err(Problem::invalid("sip", format!("has more than {SIP_MAX} addresses")));
+        return Err(Problem::invalid(
+            "sip",
+            message!(at_most(most = SIP_MAX), "has more than {SIP_MAX} addresses"),
+        ));
     }
     let mut sip = Vec::new();
     for written in &body.sip {

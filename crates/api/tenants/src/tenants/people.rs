@@ -19,9 +19,9 @@ use tandem_api_core::views::ImportColumnView;
 use tandem_api_core::views::tenants::people::{AddedPersonView, NewPerson, PeopleImportView};
 use tandem_api_core::workers::blocking;
 use tandem_sheets::{ImportError, Limits, Mapping, people};
-use tandem_state::TenantId;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::UserRole;
+use tandem_state::{Message, TenantId, message};
 use utoipa::IntoParams;
 
 use self::plan::{Plan, Planner};
@@ -67,7 +67,7 @@ pub(crate) async fn add(
 fn plan_one(session: &Session, name: &str, person: &NewPerson) -> Result<(TenantId, Plan), Problem> {
     let mut planner = Planner::new(session, name)?;
     match planner.add(person).into_iter().next() {
-        Some(fault) => Err(Problem::invalid(fault.field, fault.to_string())),
+        Some(fault) => Err(Problem::invalid(fault.field, fault.message())),
         None => planner.finish(),
     }
 }
@@ -114,7 +114,15 @@ pub(crate) async fn import(
         false => commit(&api, session, key, (tenant, plan), no_mail).await?,
     };
     let columns = report.columns.into_iter().map(ImportColumnView::of).collect();
-    Ok(JsonResponse::ok(position, PeopleImportView { people, columns, notes: report.notes }))
+    Ok(JsonResponse::ok(
+        position,
+        PeopleImportView {
+            people,
+            columns,
+            notes: Message::texts(&report.notes),
+            note_messages: report.notes,
+        },
+    ))
 }
 
 fn plan_file(
@@ -127,7 +135,11 @@ fn plan_file(
     let mapping = Mapping::parse(map).map_err(ImportError::from)?;
     let (rows, report) = people::read(bytes, &mapping, Limits::of_tenant(bytes.len()))?;
     if rows.len() > PEOPLE_MAX {
-        let why = format!("the file has {} rows; split it into files of at most {PEOPLE_MAX}", rows.len());
+        let why = message!(
+            at_most(most = PEOPLE_MAX),
+            "the file has {} rows; split it into files of at most {PEOPLE_MAX}",
+            rows.len()
+        );
         return Err(ImportError::from(why).into());
     }
     let mut errors = Vec::new();
@@ -168,7 +180,12 @@ fn plan_file(
             groups,
             queues,
         };
-        errors.extend(planner.add(&person).iter().map(|fault| format!("line {line}: {fault}")));
+        errors.extend(
+            planner
+                .add(&person)
+                .iter()
+                .map(|fault| fault.message().with("line", &line).between(&format!("line {line}: "), "")),
+        );
     }
     if !errors.is_empty() {
         return Err(ImportError(errors).into());

@@ -18,7 +18,7 @@ use tandem_api_core::token;
 use tandem_api_core::views::{NewTokenView, TokenView};
 use tandem_state::bounds::NAME_MAX;
 use tandem_state::config::{ConfigChange, Token, User, UserRole};
-use tandem_state::{Command, TenantId};
+use tandem_state::{Command, TenantId, message};
 
 use super::tokens::{self, TokenBody};
 
@@ -72,7 +72,7 @@ pub(crate) async fn create(
     let id = match body.chosen_id()? {
         // A retry with the same `Idempotency-Key` also ends here.
         Some(id) if find(&session, owner, &tenant, id).is_some() => {
-            return Err(Problem::conflict(format!("token {id} already exists")));
+            return Err(Problem::conflict(message!(taken, "token {id} already exists")));
         }
         chosen => chosen.map(|id| stored_id(&tenant, id)).transpose()?,
     };
@@ -142,7 +142,7 @@ fn stored_id(tenant: &str, id: &str) -> Result<String, Problem> {
     if id.len() > room {
         return Err(Problem::invalid(
             "id",
-            format!("a token ID of this tenant can have at most {room} characters"),
+            message!(too_long(most = room), "a token ID of this tenant can have at most {room} characters"),
         ));
     }
     Ok(format!("{tenant}.{id}"))

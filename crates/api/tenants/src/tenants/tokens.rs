@@ -19,7 +19,7 @@ use tandem_api_core::views::{NewTokenView, TokenView};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, Device, Kind, Resource, Token, User, UserRole};
 use tandem_state::tenants::legacy;
-use tandem_state::{Command, State, TenantId};
+use tandem_state::{Command, State, TenantId, message};
 use utoipa::ToSchema;
 
 /// Validity of a one-time token.
@@ -71,7 +71,10 @@ impl TokenBody {
             None => self.tenant = Some(name.to_owned()),
             Some((field, kind, key)) => {
                 if view.find::<User>(owner, &key).is_some_and(|user| user.unconfirmed) {
-                    return Err(Problem::invalid(field, format!("{key} has not yet accepted an invitation")));
+                    return Err(Problem::invalid(
+                        field,
+                        message!(unconfirmed, "{key} has not yet accepted an invitation"),
+                    ));
                 }
                 if view.index().claims.get(&(kind, key.clone())).is_none_or(|(of, _)| *of != owner) {
                     return Err(Problem::invalid(field, format!("no {field} {key}")));
@@ -84,9 +87,13 @@ impl TokenBody {
     /// The validated ID, if the client has chosen one.
     pub(crate) fn chosen_id(&self) -> Result<Option<&str>, Problem> {
         match self.id.as_deref() {
-            Some(id) if !is_id(id) => {
-                Err(Problem::invalid("id", "a token ID must have 1 to 64 characters from a-z, 0-9 and -"))
-            }
+            Some(id) if !is_id(id) => Err(Problem::invalid(
+                "id",
+                message!(
+                    bad_line(least = 1, most = 64),
+                    "a token ID must have {least} to {most} characters from a-z, 0-9 and -"
+                ),
+            )),
             id => Ok(id),
         }
     }
@@ -131,7 +138,7 @@ impl TokenBody {
             }
             (_, Some(name)) => match view.tenant_by_name(name) {
                 Some((id, _)) => Ok(id),
-                None => Err(Problem::invalid("tenant", format!("no tenant {name}"))),
+                None => Err(Problem::invalid("tenant", message!(missing(name), "no tenant {name}"))),
             },
             (None, None) => Err(Problem::invalid("role", "give a tenant, or the role operator")),
             (Some(_), None) => Err(Problem::invalid("tenant", "this role requires a tenant")),

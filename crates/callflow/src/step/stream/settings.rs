@@ -96,18 +96,27 @@ impl Stream {
         if self.host().is_empty() || !is_plain {
             return Err((
                 "url",
-                reason!(BadUrl, "must be a WebSocket URL, such as wss://bot.example.com/ws"),
+                reason!(
+                    BadUrl as expects(example = "wss://bot.example.com/ws"),
+                    "must be a WebSocket URL, such as {example}"
+                ),
             ));
         }
         if self.host().contains('@') {
-            return Err(("url", reason!(BadUrl, "must have no password, which would be shown; use `token`")));
+            return Err((
+                "url",
+                reason!(
+                    BadUrl as password_in_url,
+                    "must have no password, which would be shown; use `token`"
+                ),
+            ));
         }
         let fits = |(name, value): (&String, &String)| {
             !name.is_empty() && name.len() + value.len() <= PARAMETER_BYTES_MAX
         };
         if self.parameters.len() > PARAMETERS_MAX || !self.parameters.iter().all(fits) {
             let why = reason!(
-                BadList,
+                BadList as bad_entries(most = PARAMETERS_MAX, longest = PARAMETER_BYTES_MAX),
                 "must be at most {PARAMETERS_MAX} named texts of up to {PARAMETER_BYTES_MAX} bytes"
             );
             return Err(("parameters", why));

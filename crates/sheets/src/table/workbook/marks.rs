@@ -1,8 +1,11 @@
 //! The marks in a worksheet: hidden rows and columns, and struck-out cells.
 
+use tandem_state::{Message, message};
+
 use super::xml::Attributes;
 use crate::errors::{Examples, excerpt};
 use crate::table::Table;
+use crate::{Answer, advise};
 
 /// The marked rows and columns of a worksheet.
 #[derive(Debug, Default)]
@@ -27,7 +30,7 @@ impl Marks {
     }
 
     /// Names the marks in the table's notes. `struck` is the user's decision about rows with struck-out cells.
-    pub(super) fn apply(mut self, table: &mut Table, struck: Option<&str>) -> Result<(), String> {
+    pub(super) fn apply(mut self, table: &mut Table, struck: Option<&str>) -> Result<(), Message> {
         let width = table.rows().map(|row| row.width()).max().unwrap_or(0);
         let is_hidden = |at: &usize| self.hidden_columns.iter().any(|(min, max)| (min..=max).contains(&at));
         let columns: Vec<usize> = (1..=width).filter(is_hidden).collect();
@@ -40,10 +43,19 @@ impl Marks {
                 table.rows.retain(|row| self.struck_lines.binary_search(&row.line).is_err());
                 "rows with struck-out cells are left out"
             }
-            Some(other) => return Err(format!("struck must be read or skip, not {:?}", excerpt(other))),
+            Some(other) => {
+                return Err(format!("struck must be read or skip, not {:?}", excerpt(other)).into());
+            }
             None => {
                 let found = note("rows have struck-out cells", "line", &self.struck_lines);
-                let refusal = |found| Err(format!("{found}; choose --map struck=skip or --map struck=read"));
+                let refusal = |found| {
+                    Err(advise!(
+                        found,
+                        "; choose {} or {}",
+                        Answer::word("struck", "skip"),
+                        Answer::word("struck", "read")
+                    ))
+                };
                 return found.map_or(Ok(()), refusal);
             }
         };
@@ -52,8 +64,8 @@ impl Marks {
     }
 }
 
-fn note(what: &str, noun: &str, numbers: &[usize]) -> Option<String> {
+fn note(what: &str, noun: &str, numbers: &[usize]) -> Option<Message> {
     let mut examples = Examples::default();
     numbers.iter().for_each(|number| examples.add(|| format!("{noun} {number}")));
-    (examples.count > 0).then(|| format!("{what}: {examples}"))
+    examples.after(message!(rows_noted, "{what}"))
 }

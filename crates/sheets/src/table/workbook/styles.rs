@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use jiff::SignedDuration;
 use jiff::civil::{DateTime, Time, date};
 
+use tandem_state::Message;
+
 use super::xml::{self, Node};
 use crate::rates::{is_hundredth, is_money};
 use crate::table::archive::Archive;
@@ -34,7 +36,7 @@ pub(super) struct Style {
 }
 
 /// The cell styles, by their index.
-pub(super) fn read(archive: &mut Archive<'_>) -> Result<Vec<Style>, String> {
+pub(super) fn read(archive: &mut Archive<'_>) -> Result<Vec<Style>, Message> {
     let (mut codes, mut formats, mut is_in_cell_styles) = (BTreeMap::new(), Vec::new(), false);
     let mut struck_fonts = Vec::new();
     let (mut is_in_fonts, mut is_too_large) = (false, false);
@@ -63,7 +65,7 @@ pub(super) fn read(archive: &mut Archive<'_>) -> Result<Vec<Style>, String> {
     if is_too_large {
         return Err(format!(
             "the workbook exceeds the limit of {STYLES_MAX} cell styles, or {CODE_BYTES_MAX} bytes for a number format"
-        ));
+        ).into());
     }
     Ok(formats)
 }

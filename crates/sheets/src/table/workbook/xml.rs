@@ -7,6 +7,8 @@ use quick_xml::XmlVersion;
 use quick_xml::escape::resolve_predefined_entity;
 use quick_xml::events::{BytesStart, Event};
 
+use tandem_state::Message;
+
 use crate::table::archive::Archive;
 
 pub(super) enum Node<'a> {
@@ -42,8 +44,8 @@ pub(super) fn unreadable(error: impl std::fmt::Display) -> String {
 pub(super) fn scan(
     archive: &mut Archive<'_>,
     part: &str,
-    mut visit: impl FnMut(Node<'_>) -> Result<ControlFlow<()>, String>,
-) -> Result<bool, String> {
+    mut visit: impl FnMut(Node<'_>) -> Result<ControlFlow<()>, Message>,
+) -> Result<bool, Message> {
     let is_part = |name: &String| name.replace('\\', "/").eq_ignore_ascii_case(part);
     let Some(at) = crate::table::archive::names(archive).iter().position(is_part) else { return Ok(false) };
     let mut reader =
@@ -67,7 +69,7 @@ pub(super) fn scan(
                 Some(character) => visit(Node::Text(character.encode_utf8(&mut [0; 4])))?,
                 None => visit(Node::Text(resolve_predefined_entity(&name).unwrap_or_default()))?,
             },
-            Event::Eof if depth > 0 => return Err(unreadable(format_args!("{part} is truncated"))),
+            Event::Eof if depth > 0 => return Err(unreadable(format_args!("{part} is truncated")).into()),
             Event::Eof => ControlFlow::Break(()),
             _ => ControlFlow::Continue(()),
         };
@@ -82,7 +84,7 @@ pub(super) fn read(
     archive: &mut Archive<'_>,
     part: &str,
     mut visit: impl FnMut(Node<'_>),
-) -> Result<bool, String> {
+) -> Result<bool, Message> {
     scan(archive, part, |node| {
         visit(node);
         Ok(ControlFlow::Continue(()))

@@ -134,8 +134,8 @@ pub(super) fn check_table(table: &str) -> Result<(), ValidationError> {
         return Ok(());
     }
     let why = reason!(
-        BadName,
-        "must be a name such as cdrs or billing.cdrs, in lower-case letters, digits and `_`"
+        BadName as expects(example = "cdrs"),
+        "must be a name such as {example} or billing.cdrs, in lower-case letters, digits and `_`"
     );
     Err(ValidationError::new("table", why))
 }

@@ -64,12 +64,14 @@ impl Common {
     ) -> Result<(), ValidationError> {
         let error = |why: Reason| Err(ValidationError::new("product", why));
         match self.find::<Product>(TenantId::PROVIDER, name) {
-            None => error(reason!(UnknownReference, "{} is not in the catalogue", excerpt(name))),
+            None => error(
+                reason!(UnknownReference as not_on_sale(name = excerpt(name)), "{name} is not in the catalogue"),
+            ),
             Some(product) if product.kind != kind => {
                 error(reason!(Mismatch, "{name} is another kind of product"))
             }
             Some(product) if !self.pays_in(tenant, &product.currency) => error(reason!(
-                CurrencyMismatch,
+                CurrencyMismatch as not_on_sale(name),
                 "{name} is sold in {}, which is not the account's currency",
                 product.currency
             )),

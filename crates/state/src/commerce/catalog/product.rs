@@ -142,7 +142,11 @@ impl Product {
         match fees.into_iter().find(|(_, fee)| *fee != fee.rounded(&self.currency)) {
             Some((field, _)) => Err(ValidationError::new(
                 field,
-                reason!(BadFormat, "has more decimal places than {} allows", self.currency),
+                reason!(
+                    BadFormat as too_many_decimals,
+                    "has more decimal places than {} allows",
+                    self.currency
+                ),
             )),
             None => Ok(()),
         }
@@ -191,7 +195,9 @@ impl Product {
 /// Validates that no price is negative.
 pub(crate) fn check_prices(prices: &[(&'static str, Money)]) -> Result<(), ValidationError> {
     match prices.iter().find(|(_, price)| *price < Money(0)) {
-        Some((field, _)) => Err(ValidationError::new(field, reason!(OutOfRange, "is below zero"))),
+        Some((field, _)) => {
+            Err(ValidationError::new(field, reason!(OutOfRange as negative, "is below zero")))
+        }
         None => Ok(()),
     }
 }
@@ -235,10 +241,10 @@ impl Resource for Product {
         if let Some(unknown) = unknown.or(self.features.get(known.len())) {
             let (given, kinds) = (excerpt(unknown), known.join(", "));
             let why = reason!(
-                UnknownStep,
+                UnknownStep as not_among(choices = kinds),
                 "has {given:?}; choose from {kinds}",
                 was = "has {given:?}; choose from menu, dial, voicemail, play, hangup, mailbox, schedule, collect, \
-                       say, http, transfer, follow, hold, queue, set, room, supervise, fax, stream"
+                 say, http, transfer, follow, hold, queue, set, room, supervise, fax, stream"
             );
             return Err(ValidationError::new("features", why));
         }

@@ -95,7 +95,7 @@ impl Resource for RedirectService {
         for (field, text, is_required) in texts.into_iter().chain([("site", &self.site, is_gdms)]) {
             check_line(field, text)?;
             if is_required && text.is_empty() {
-                return Err(ValidationError::new(field, reason!(Required, "is missing")));
+                return Err(ValidationError::new(field, reason!(Required as required, "is missing")));
             }
         }
         check_secret("client_secret", &self.client_secret)?;

@@ -169,7 +169,10 @@ pub(super) fn deliver_items(
                     .numbers
                     .hold_number(&state.common, &line.number, NumberState::InService, tenant)
                     .until = None;
-                let to = line.to.clone().ok_or_else(|| invalid("to", reason!(Required, "is missing")))?;
+                let to = line
+                    .to
+                    .clone()
+                    .ok_or_else(|| invalid("to", reason!(Required as required, "is missing")))?;
                 let (product, emergency_address) =
                     (Some(line.product.clone()), line.emergency_address.clone());
                 ConfigChange::put(
@@ -209,7 +212,7 @@ pub(crate) fn cancel_order(
         }
         OrderState::Completed => {
             let why = reason!(
-                WrongState,
+                WrongState as order_completed,
                 "the order is already completed; release its numbers or cancel its add-ons instead"
             );
             return Err(Refusal::Conflict(why));
@@ -286,7 +289,7 @@ pub(crate) fn report_delivery(
     let item = order
         .items
         .get_mut(index as usize)
-        .ok_or_else(|| invalid("item", reason!(UnknownReference, "does not exist")))?;
+        .ok_or_else(|| invalid("item", reason!(UnknownReference as not_found, "does not exist")))?;
     let is_open = item.delivery <= Delivery::Sent;
     match report {
         DeliveryReport::Sending if is_pending && is_open => {

@@ -33,7 +33,13 @@ impl State {
     ) -> Result<u64, Refusal> {
         self.commerce.check_may_order(&self.common, &self.billing, tenant)?;
         if !(1..=ORDER_ITEMS_MAX).contains(&lines.len()) {
-            return Err(invalid("items", reason!(BadList, "must be 1 to {ORDER_ITEMS_MAX}")));
+            return Err(invalid(
+                "items",
+                reason!(
+                    BadList as out_of_range(least = 1, most = ORDER_ITEMS_MAX),
+                    "must be {least} to {ORDER_ITEMS_MAX}"
+                ),
+            ));
         }
         if self.commerce.orders_of(tenant).filter(|order| order.state == OrderState::Pending).count()
             >= PENDING_MAX as usize
@@ -159,7 +165,10 @@ impl Commerce {
         if line.requirements.len() > REQUIREMENTS_MAX || line.requirements.iter().any(is_long) {
             return Err(invalid(
                 "requirements",
-                reason!(BadList, "must be at most {REQUIREMENTS_MAX} of {ACTION_MAX} bytes"),
+                reason!(
+                    BadList as bad_entries(most = REQUIREMENTS_MAX, longest = ACTION_MAX),
+                    "must be at most {REQUIREMENTS_MAX} of {ACTION_MAX} bytes"
+                ),
             ));
         }
         let has_api = |offer: &&SupplierOffer| {
@@ -171,7 +180,7 @@ impl Commerce {
             line.offer.as_ref().filter(|_| !numbers.is_in_inventory(common, number)).filter(has_api).cloned();
         if offer.is_none() && !numbers.is_in_stock_for(common, outbox, tenant, number) {
             return Err(Refusal::Conflict(reason!(
-                Unavailable,
+                Unavailable as number_taken(number),
                 "{number} is not available; choose another number"
             )));
         }
@@ -253,13 +262,12 @@ impl Commerce {
             false => return Ok(()),
             true if payer == tenant => {
                 reason!(
-                    InsufficientCredit,
-                    "the account lacks {} {currency}; top it up",
-                    missing.in_currency(currency)
+                    InsufficientCredit as credit_short(amount = missing.in_currency(currency), currency),
+                    "the account lacks {amount} {currency}; top it up"
                 )
             }
             true => reason!(
-                InsufficientCredit,
+                InsufficientCredit as ask_provider,
                 "the reseller's account has too little credit; contact your provider"
             ),
         };
@@ -293,7 +301,12 @@ fn ordered_plan<'a>(
     let reseller = &common.known_tenant(tenant)?.reseller;
     let plan =
         plan.filter(|plan| plan.public && plan.currency == order.currency && plan.is_sold_by(reseller));
-    plan.ok_or_else(|| invalid("plan", reason!(Unavailable, "{} is not on sale", excerpt(&line.plan))))
+    plan.ok_or_else(|| {
+        invalid(
+            "plan",
+            reason!(Unavailable as not_on_sale(name = excerpt(&line.plan)), "{name} is not on sale"),
+        )
+    })
 }
 
 fn ordered_product<'a>(
@@ -304,12 +317,20 @@ fn ordered_product<'a>(
 ) -> Result<&'a Product, Refusal> {
     let (best, number) = (common.number_product(currency, &line.number), excerpt(&line.number));
     let product = match line.product.as_str() {
-        "" if number.is_empty() => Err(invalid("product", reason!(Required, "is missing"))),
-        "" => {
-            best.ok_or_else(|| invalid("number", reason!(Unavailable, "{number} has no price in {currency}")))
-        }
+        "" if number.is_empty() => Err(invalid("product", reason!(Required as required, "is missing"))),
+        "" => best.ok_or_else(|| {
+            invalid(
+                "number",
+                reason!(Unavailable as not_on_sale(name = number), "{number} has no price in {currency}"),
+            )
+        }),
         name => (common.find::<Product>(TenantId::PROVIDER, name).filter(|product| !product.hidden))
-            .ok_or_else(|| invalid("product", reason!(Unavailable, "{} is not on sale", excerpt(name)))),
+            .ok_or_else(|| {
+                invalid(
+                    "product",
+                    reason!(Unavailable as not_on_sale(name = excerpt(name)), "{name} is not on sale"),
+                )
+            }),
     }?;
     common.check_product(tenant, &product.name, product.kind).map_err(field_refusal)?;
     if product.kind != ProductKind::Number {
@@ -339,8 +360,11 @@ fn reserve_handset(
         handset.is_some_and(|one| one.product == product.name && common.handset_holder(one).is_none())
     };
     let device = line.devices.iter().find(is_free);
-    let device = device
-        .ok_or_else(|| Refusal::Conflict(reason!(Unavailable, "{} is out of stock", product.label())))?;
+    let device = device.ok_or_else(|| {
+        Refusal::Conflict(
+            reason!(Unavailable as out_of_stock(name = product.label()), "{name} is out of stock"),
+        )
+    })?;
     common.update_handset(&device.mac, |handset| handset.order = Some(order));
     item.line.to = device.extension.clone().map(NumberTarget::Extension);
     (item.mac, item.line.devices) = (device.mac.clone(), vec![device.clone()]);

@@ -208,7 +208,10 @@ impl PaymentGateway {
     ) -> Result<(), Refusal> {
         let minimum = self.least(common, currency);
         if amount < minimum {
-            return Err(invalid(field, reason!(OutOfRange, "must be at least {minimum}")));
+            return Err(invalid(
+                field,
+                reason!(OutOfRange as too_small(least = minimum), "must be at least {minimum}"),
+            ));
         }
         check_step(common, field, amount, currency)
     }

@@ -23,10 +23,16 @@ pub(super) const REFUNDS_MAX: usize = 50;
 
 fn check_amount(field: &str, amount: Money, currency: &str) -> Result<(), Refusal> {
     if amount <= Money(0) || amount > AMOUNT_MAX {
-        return Err(invalid(field, reason!(OutOfRange, "must be above zero, and at most 1,000,000,000")));
+        return Err(invalid(
+            field,
+            reason!(OutOfRange as positive_up_to(most = "1,000,000,000"), "must be above zero, and at most {most}"),
+        ));
     }
     if amount != amount.rounded(currency) {
-        return Err(invalid(field, reason!(BadFormat, "has more decimal places than {currency}")));
+        return Err(invalid(
+            field,
+            reason!(BadFormat as too_many_decimals, "has more decimal places than {currency}"),
+        ));
     }
     Ok(())
 }
@@ -92,7 +98,7 @@ impl Commerce {
     ) -> Result<String, Refusal> {
         let none = || {
             Refusal::Conflict(reason!(
-                Unavailable,
+                Unavailable as no_card_payments,
                 "card payments are not set up for this account; ask your provider"
             ))
         };
@@ -113,7 +119,7 @@ impl Commerce {
         };
         if !request.invoice.is_empty() && self.payments_of(tenant).any(is_charging) {
             return Err(Refusal::Conflict(reason!(
-                WrongState,
+                WrongState as card_being_charged,
                 "a saved card is being charged for this invoice"
             )));
         }
@@ -128,7 +134,10 @@ impl Commerce {
             PaymentMethod::SavedCard => (cards
                 .find(|card| request.card.is_empty() || card.id == request.card))
             .ok_or_else(|| {
-                invalid("card", reason!(UnknownReference, "is not one of the account's saved cards"))
+                invalid(
+                    "card",
+                    reason!(UnknownReference as not_found, "is not one of the account's saved cards"),
+                )
             })?
             .id
             .clone(),
@@ -169,7 +178,7 @@ impl Commerce {
             if daily_limit < amount {
                 return Err(invalid(
                     "auto_top_up.daily_limit",
-                    reason!(OutOfRange, "must be at least the amount of one top-up"),
+                    reason!(OutOfRange as below_top_up, "must be at least the amount of one top-up"),
                 ));
             }
         }
@@ -177,7 +186,7 @@ impl Commerce {
         {
             return Err(invalid(
                 "default_card",
-                reason!(UnknownReference, "is not one of the account's saved cards"),
+                reason!(UnknownReference as not_found, "is not one of the account's saved cards"),
             ));
         }
         self.update_customer(step, tenant, |customer| {
@@ -313,7 +322,7 @@ pub(crate) fn refund_payment(
     if amount > payment.refundable() || payment.refunds.len() >= REFUNDS_MAX {
         return Err(invalid(
             "amount",
-            reason!(OutOfRange, "is more than the {} that can be refunded", payment.refundable()),
+            reason!(OutOfRange as at_most(most = payment.refundable()), "is more than the {most} that can be refunded"),
         ));
     }
     let refund = state.commerce.next_commerce_id(&state.common);

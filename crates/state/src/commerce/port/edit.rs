@@ -58,7 +58,10 @@ impl PortForm {
             && !stays(billing_number)
             && !stays(new_billing_number)
         {
-            return Err(invalid(NEW, reason!(Required, "must be one of the numbers that stay")));
+            return Err(invalid(
+                NEW,
+                reason!(Required as not_a_staying_number, "must be one of the numbers that stay"),
+            ));
         }
         Ok(())
     }
@@ -113,7 +116,7 @@ impl Commerce {
         let port = self.known_port(tenant, id)?;
         if port.state() > PortState::ActionRequired {
             return Err(Refusal::Conflict(reason!(
-                WrongState,
+                WrongState as port_order_fixed,
                 "a port order can be changed only as a draft or when action is required"
             )));
         }
@@ -136,7 +139,10 @@ impl Commerce {
         if numbers.len() != form.numbers.len() || !(1..=PORT_NUMBERS_MAX).contains(&numbers.len()) {
             return Err(invalid(
                 "numbers",
-                reason!(BadList, "must be 1 to {PORT_NUMBERS_MAX} different numbers"),
+                reason!(
+                    BadList as bad_number_count(most = PORT_NUMBERS_MAX),
+                    "must be 1 to {PORT_NUMBERS_MAX} different numbers"
+                ),
             ));
         }
         if port.revision == 0 {
@@ -157,7 +163,7 @@ impl Commerce {
             return Err(invalid(
                 "numbers",
                 reason!(
-                    Immutable,
+                    Immutable as port_order_fixed,
                     "cannot change after the submission; cancel the port order and create a new one"
                 ),
             ));
@@ -182,7 +188,10 @@ impl Commerce {
     ) -> Result<(), Refusal> {
         let mut port = self.known_port(tenant, id)?;
         if port.state() >= PortState::Completed {
-            return Err(Refusal::Conflict(reason!(WrongState, "the port order has ended")));
+            return Err(Refusal::Conflict(reason!(
+                WrongState as port_order_fixed,
+                "the port order has ended"
+            )));
         }
         check_line("name", &document.name)
             .and(check_line("media_type", &document.media_type))
@@ -248,8 +257,12 @@ pub fn check_portable(
     direction: PortDirection,
     number: &str,
 ) -> Result<(), Refusal> {
-    let not_e164 =
-        |_| invalid("numbers", reason!(BadNumber, "has {:?}, which is not in E.164 form", excerpt(number)));
+    let not_e164 = |_| {
+        invalid(
+            "numbers",
+            reason!(BadNumber as not_e164, "has {:?}, which is not in E.164 form", excerpt(number)),
+        )
+    };
     check_e164("numbers", number).map_err(not_e164)?;
     let entry = numbers.inventory_entry(common, number).map(|entry| (entry.state, entry.tenant));
     match (direction, entry) {
@@ -259,9 +272,10 @@ pub fn check_portable(
             "{number} is already with this provider, or is being ported"
         ))),
         (PortDirection::Out, entry) if entry == Some((NumberState::InService, Some(tenant))) => Ok(()),
-        (PortDirection::Out, _) => {
-            Err(Refusal::Conflict(reason!(WrongState, "{number} is not in service at this tenant")))
-        }
+        (PortDirection::Out, _) => Err(Refusal::Conflict(reason!(
+            WrongState as not_own_number,
+            "{number} is not in service at this tenant"
+        ))),
     }
 }
 
@@ -275,5 +289,5 @@ fn port_supplier(common: &Common, direction: PortDirection, form: &PortForm) -> 
     let named = all.find(|one| one.name == form.supplier);
     named
         .map(|one| one.name.clone())
-        .ok_or_else(|| invalid("supplier", reason!(UnknownReference, "does not exist")))
+        .ok_or_else(|| invalid("supplier", reason!(UnknownReference as not_found, "does not exist")))
 }

@@ -31,7 +31,7 @@ impl State {
             return if port.is_in_progress() {
                 Ok(())
             } else {
-                Err(Refusal::Conflict(reason!(WrongState, "the port order has ended")))
+                Err(Refusal::Conflict(reason!(WrongState as port_order_fixed, "the port order has ended")))
             };
         }
         if port.direction == PortDirection::In {
@@ -71,7 +71,10 @@ impl State {
     ) -> Result<(), Refusal> {
         let port = self.commerce.known_port(tenant, id)?;
         if port.state() == PortState::Completed {
-            return Err(Refusal::Conflict(reason!(WrongState, "the numbers have already been ported")));
+            return Err(Refusal::Conflict(reason!(
+                WrongState as port_order_fixed,
+                "the numbers have already been ported"
+            )));
         }
         if port.is_in_progress()
             && self.commerce.tell_supplier(

@@ -36,7 +36,10 @@ impl PortHolder {
     pub(super) fn check_answers(&self) -> Result<(), Refusal> {
         let is_long = |(id, value): (&String, &String)| id.len().max(value.len()) > ACTION_MAX;
         if self.answers.len() > REQUIREMENTS_MAX || self.answers.iter().any(is_long) {
-            let why = reason!(BadList, "must be at most {REQUIREMENTS_MAX} of {ACTION_MAX} bytes");
+            let why = reason!(
+                BadList as bad_entries(most = REQUIREMENTS_MAX, longest = ACTION_MAX),
+                "must be at most {REQUIREMENTS_MAX} of {ACTION_MAX} bytes"
+            );
             return Err(invalid("holder.answers", why));
         }
         Ok(())

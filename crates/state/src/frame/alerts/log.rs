@@ -318,7 +318,13 @@ impl AlertLog {
         check_len("subject", &silence.subject, ACTION_MAX)?;
         check_non_blank_len("reason", &silence.reason, ACTION_MAX)?;
         if !(1..=SILENCE_MINUTES_MAX).contains(&minutes) {
-            return Err(invalid("minutes", reason!(OutOfRange, "must be 1 to {SILENCE_MINUTES_MAX}")));
+            return Err(invalid(
+                "minutes",
+                reason!(
+                    OutOfRange as out_of_range(least = 1, most = SILENCE_MINUTES_MAX),
+                    "must be {least} to {SILENCE_MINUTES_MAX}"
+                ),
+            ));
         }
         if silence.kind == AlertKind::EmergencyCallFailed.name() {
             return Err(invalid("kind", reason!(NotAllowed, "can't be silenced: somebody may need help")));
@@ -326,7 +332,10 @@ impl AlertLog {
         if self.silences.values().filter(|one| step.now < one.until).count() >= SILENCES_MAX {
             return Err(invalid(
                 "kind",
-                reason!(TooMany, "exceeds the {SILENCES_MAX} silences of a cluster"),
+                reason!(
+                    TooMany as limit_reached(most = SILENCES_MAX),
+                    "exceeds the {SILENCES_MAX} silences of a cluster"
+                ),
             ));
         }
         let id = self.silences.get_max().map_or(0, |(last, _)| last + 1).max(step.position);
@@ -342,5 +351,10 @@ fn check_threshold(kind: &str, Threshold { count, percent }: Threshold) -> Resul
     }
     let outside =
         [("count", count), ("percent", percent)].into_iter().find(|(_, value)| !(1..=100).contains(value));
-    outside.map_or(Ok(()), |(field, _)| Err(invalid(field, reason!(OutOfRange, "must be 1 to 100"))))
+    outside.map_or(Ok(()), |(field, _)| {
+        Err(invalid(
+            field,
+            reason!(OutOfRange as out_of_range(least = 1, most = 100), "must be {least} to {most}"),
+        ))
+    })
 }

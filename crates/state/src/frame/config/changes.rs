@@ -65,7 +65,10 @@ const PSTN_DIGITS_MIN: usize = 7;
 impl State {
     pub(crate) fn configure(&mut self, step: &mut ApplyStep<'_>, changes: &[ConfigChange]) -> Outcome {
         if changes.len() > CHANGES_MAX {
-            return Err(invalid("changes", reason!(BadList, "are more than {CHANGES_MAX}")));
+            return Err(invalid(
+                "changes",
+                reason!(BadList as at_most(most = CHANGES_MAX), "are more than {CHANGES_MAX}"),
+            ));
         }
         let before = self.clone();
         let outcome = self.change_all(step, changes.iter());
@@ -322,9 +325,13 @@ pub(crate) fn remove_one(
     }
     let own = Reference { kind, key: key.to_owned() };
     let by = state.referring_to(id, &own).filter(|by| !by.kind.cascades()).take(REFERRERS_SHOWN);
-    let by: Vec<String> = by.map(|by| format!("{} {}", by.kind.noun(), by.key)).collect();
+    let by: Vec<_> = by.map(|by| (by.kind.noun(), &by.key)).collect();
     if !by.is_empty() {
-        return Err(invalid(name, reason!(InUse, "is referred to by {}", by.join(", "))));
+        let names: Vec<String> = by.iter().map(|(noun, key)| format!("{noun} {key}")).collect();
+        return Err(invalid(
+            name,
+            reason!(InUse as referred_to(by), "is referred to by {}", names.join(", ")),
+        ));
     }
     remove_dependents(state, step, id, tenant, &own, |_| true)?;
     state.push.forget_browsers(&state.common, id, kind, key);

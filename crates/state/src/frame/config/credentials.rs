@@ -37,13 +37,16 @@ impl Login {
             (true, true) => Ok(()),
             (false, _) => Err(ValidationError::new(
                 "auth",
-                reason!(BadFormat, "has no username of 1 to 128 bytes without quotes"),
+                reason!(
+                    BadFormat as bad_word(least = 1, most = 128),
+                    "has no username of {least} to {most} bytes without quotes"
+                ),
             )),
             (true, false) => {
                 let why = reason!(
-                    BadFormat,
-                    "has no password of 1 to 128 bytes without quotes (an export has passwords with \
-                    --with-secrets)"
+                    BadFormat as bad_word(least = 1, most = 128),
+                    "has no password of {least} to {most} bytes without quotes (an export has passwords with \
+                     --with-secrets)"
                 );
                 Err(ValidationError::new("auth", why))
             }
@@ -74,8 +77,9 @@ pub(crate) fn check_secret(field: &'static str, secret: &Secret) -> Result<(), V
         return Ok(());
     }
     let why = reason!(
-        BadFormat,
-        "needs 1 to 512 bytes on one line; give it again after a change of `url`, or export with --with-secrets"
+        BadFormat as bad_line(least = 1, most = 512),
+        "needs {least} to {most} bytes on one line; give it again after a change of `url`, or export with \
+         --with-secrets"
     );
     Err(ValidationError::new(field, why))
 }
@@ -88,5 +92,8 @@ pub(crate) fn check_url(field: &'static str, url: &str) -> Result<(), Validation
     if url.is_empty() || (is_plain && !host.is_empty() && !host.contains('@')) {
         return Ok(());
     }
-    Err(ValidationError::new(field, reason!(BadUrl, "must be a URL that starts with https:// or http://")))
+    Err(ValidationError::new(
+        field,
+        reason!(BadUrl as needs_url, "must be a URL that starts with https:// or http://"),
+    ))
 }

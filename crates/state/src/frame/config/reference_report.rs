@@ -5,7 +5,7 @@
 use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
-use tandem_callflow::reason;
+use tandem_callflow::{Message, Reason, message, reason};
 
 use super::changes::draft_change;
 use super::mentions::{self, Expected, Mention, Target};
@@ -66,18 +66,18 @@ impl<'a> ReferenceReport<'a> {
         self,
         before: &State,
         changes: impl Iterator<Item = impl Borrow<ConfigChange>>,
-    ) -> Vec<String> {
-        let (mut warnings, mut renumbered, mut numbered) =
-            (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    ) -> Vec<Message> {
+        let (mut warnings, mut renumbered, mut numbered) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
         for change in changes {
             let change: &ConfigChange = change.borrow();
             match change {
                 ConfigChange::Put { resource: AnyResource::Tenant(tenant), .. } => {
                     renumbered.insert(tenant.name.clone());
                     let unserved = PhoneTransport::warning(tenant.phone_transport, self.state);
-                    warnings.extend(
-                        unserved.map(|text| format!("tenant {} phone_transport: {text}", tenant.name)),
-                    );
+                    warnings
+                        .extend(unserved.map(|one| {
+                            one.between(&format!("tenant {} phone_transport: ", tenant.name), "")
+                        }));
                 }
                 ConfigChange::Put { tenant, resource } => {
                     warnings.extend(self.of_put(before, tenant, resource));
@@ -116,11 +116,13 @@ impl<'a> ReferenceReport<'a> {
                 .extend(setup::clashes(self.state, tenant).into_iter().filter(|one| !known.contains(one)));
         }
         warnings.extend(renumbered.iter().flat_map(|tenant| self.of_new_numbering(before, tenant)));
-        warnings.into_iter().collect()
+        warnings.sort_by(|one, other| one.text.cmp(&other.text));
+        warnings.dedup();
+        warnings
     }
 
     /// A warning for each number in the tenant's resources that leads nowhere.
-    pub fn dangling(self, tenant: TenantId) -> Vec<String> {
+    pub fn dangling(self, tenant: TenantId) -> Vec<Message> {
         let all = self.mentions_in(tenant).into_iter();
         let nowhere = all.filter_map(|mention| self.warning(self.state, tenant, &mention));
         let groups =
@@ -128,7 +130,7 @@ impl<'a> ReferenceReport<'a> {
         nowhere.chain(groups).chain(feature_codes::warnings(self.state, tenant)).collect()
     }
 
-    fn of_put(self, before: &State, owner: &str, resource: &AnyResource) -> Vec<String> {
+    fn of_put(self, before: &State, owner: &str, resource: &AnyResource) -> Vec<Message> {
         let name = match resource {
             AnyResource::User(user) => user.tenant.as_deref().unwrap_or(owner),
             _ => owner,
@@ -147,33 +149,43 @@ impl<'a> ReferenceReport<'a> {
     }
 
     /// The warnings about stored mentions, after the tenant has lost numbers or changed its dial rules.
-    fn of_new_numbering(self, before: &State, name: &str) -> Vec<String> {
+    fn of_new_numbering(self, before: &State, name: &str) -> Vec<Message> {
         let Some((tenant, _)) = self.state.tenant_by_name(name) else { return Vec::new() };
         let all = self.mentions_in(tenant).into_iter();
         let had_target = all.filter(|mention| mention.target(before, tenant) != Target::Nowhere);
         had_target.filter_map(|mention| self.warning(before, tenant, &mention)).collect()
     }
 
-    fn warning(self, before: &State, tenant: TenantId, mention: &Mention<'_>) -> Option<String> {
+    fn warning(self, before: &State, tenant: TenantId, mention: &Mention<'_>) -> Option<Message> {
         let number = excerpt(mention.number);
         let fault = match (mention.target(before, tenant), mention.target(self.state, tenant)) {
             (Target::Own(gone), Target::Other | Target::Nowhere) if !self.state.has(tenant, &gone) => {
-                format!("{} {}, which this change deletes", gone.kind.noun(), gone.key)
+                message!(
+                    names_deleted(kind = gone.kind.noun(), name = gone.key),
+                    "{kind} {name}, which this change deletes"
+                )
             }
             (_, Target::Nowhere) if matches!(mention.expected, Expected::Named(_)) => {
-                format!("{number}, which does not exist")
+                message!(unknown_number(number), "{number}, which does not exist")
             }
             (_, Target::Nowhere) if mention.expected == Expected::Extension => {
-                format!("{number}, which is not an extension")
+                message!(not_an_extension(number), "{number}, which is not an extension")
             }
             (_, Target::Nowhere) => {
-                format!("{number}, which is not an extension, a number of the tenant or a PSTN number")
+                message!(
+                    unknown_number(number),
+                    "{number}, which is not an extension, a number of the tenant or a PSTN number"
+                )
             }
             (_, Target::Own(_) | Target::Other) => return None,
         };
         let Mention { kind, key, field, .. } = mention;
-        let owner = if *kind == Kind::User { String::new() } else { self.state.tenant_name(tenant) + "/" };
-        Some(format!("{} {owner}{key}: {field} names {fault}", kind.noun()))
+        let owner = if *kind == Kind::User { String::new() } else { self.state.tenant_name(tenant) };
+        Some(fault.with("setting", field).between(&format!("{field} names "), "").about(
+            kind.noun(),
+            &owner,
+            key,
+        ))
     }
 
     fn mentions_in(self, tenant: TenantId) -> Vec<Mention<'a>> {
@@ -200,30 +212,40 @@ impl<'a> ReferenceReport<'a> {
                     Kind::Tenant => self.references_to_tenant(owner, key),
                     _ => self.references_to(owner, &Reference { kind: *kind, key: key.clone() }),
                 };
-                Refusal::Invalid { field, why: reason!(InUse, "{why}") }
+                Refusal::Invalid { field, why }
             }
             other => other,
         }
     }
 
-    fn references_to_tenant(self, id: TenantId, name: &str) -> String {
+    fn references_to_tenant(self, id: TenantId, name: &str) -> Reason {
         let resold =
-            self.state.resold_by(name).map(|(_, tenant)| format!("tenant {} (reseller)", tenant.name));
-        let users = self.provider_users(id).into_iter().map(|user| format!("user {} (tenant)", user.email));
-        format!("is referred to by {}", resold.chain(users).collect::<Vec<String>>().join(", "))
+            self.state.resold_by(name).map(|(_, tenant)| ("tenant", tenant.name.as_str(), "reseller"));
+        let users = self.provider_users(id).into_iter().map(|user| ("user", user.email.as_str(), "tenant"));
+        let (by, names): (Vec<_>, Vec<String>) = resold
+            .chain(users)
+            .map(|(noun, key, field)| ((noun, key), format!("{noun} {key} ({field})")))
+            .unzip();
+        reason!(InUse as referred_to(by), "is referred to by {}", names.join(", "))
     }
 
-    fn references_to(self, owner: TenantId, resource: &Reference) -> String {
+    fn references_to(self, owner: TenantId, resource: &Reference) -> Reason {
         let name = |by: &Reference| format!("{} {}", by.kind.noun(), by.key);
         let referrers = || self.state.referring_to(owner, resource);
-        let blocking: Vec<String> = referrers().filter(|by| !by.kind.cascades()).map(name).collect();
+        let blocking = || referrers().filter(|by| !by.kind.cascades());
         let mut others: Vec<String> =
             referrers().filter(|by| by.kind == Kind::ScheduledCall).map(name).collect();
         let own = Target::Own(resource.clone());
         let found = self.mentions_in(owner).into_iter().filter(|one| one.target(self.state, owner) == own);
         others.extend(found.map(|one| format!("{} {} ({})", one.kind.noun(), one.key, one.field)));
-        let text = format!("is referred to by {}", blocking.join(", "));
-        if others.is_empty() { text } else { format!("{text}; it is also named by {}", others.join(", ")) }
+        let more = if others.is_empty() {
+            String::new()
+        } else {
+            format!("; it is also named by {}", others.join(", "))
+        };
+        let by: Vec<_> = blocking().map(|by| (by.kind.noun(), &by.key)).collect();
+        let names: Vec<String> = blocking().map(name).collect();
+        reason!(InUse as referred_to(by), "is referred to by {}{more}", names.join(", "))
     }
 }
 
@@ -236,11 +258,19 @@ fn put_without_domain(draft: &mut State, change: &ConfigChange) {
 }
 
 /// A warning for each scheduled call that is deleted with a resource.
-fn cancelled_calls(before: &State, tenant: &str, removed: &Reference) -> Vec<String> {
+fn cancelled_calls(before: &State, tenant: &str, removed: &Reference) -> Vec<Message> {
     let Some((id, _)) = before.tenant_by_name(tenant) else { return Vec::new() };
     let (noun, key) = (removed.kind.noun(), &removed.key);
     let calls = before.referring_to(id, removed).filter(|by| by.kind == Kind::ScheduledCall);
-    calls.map(|call| format!("appointment {tenant}/{} is deleted with {noun} {key}", call.key)).collect()
+    calls
+        .map(|call| {
+            message!(
+                scheduled_call_deleted(name = key),
+                "appointment {tenant}/{} is deleted with {noun} {name}",
+                call.key
+            )
+        })
+        .collect()
 }
 
 #[cfg(test)]

@@ -440,7 +440,7 @@ pub(crate) fn check_name(field: &'static str, name: &str) -> Result<(), Validati
     }
     Err(ValidationError::new(
         field,
-        reason!(BadName, "is not 1 to {NAME_MAX} letters, digits, '.', '_' and '-'"),
+        reason!(BadName as bad_name(most = NAME_MAX), "is not 1 to {NAME_MAX} letters, digits, '.', '_' and '-'"),
     ))
 }
 
@@ -613,7 +613,7 @@ pub fn check_e164(field: &'static str, number: &str) -> Result<(), ValidationErr
     if (1..=15).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit()) {
         return Ok(());
     }
-    Err(ValidationError::new(field, reason!(BadNumber, "is not E.164: '+' and 1 to 15 digits")))
+    Err(ValidationError::new(field, reason!(BadNumber as not_e164, "is not E.164: '+' and 1 to 15 digits")))
 }
 
 /// Validates a list of E.164 prefixes, in which `+` stands for all numbers.
@@ -624,6 +624,6 @@ pub(crate) fn check_prefixes(prefixes: &[String]) -> Result<(), ValidationError>
     }
     Err(ValidationError::new(
         "prefixes",
-        reason!(BadList, "must be at most 1000 prefixes of '+' and digits, such as +44"),
+        reason!(BadList as expects(example = "+44"), "must be at most 1000 prefixes of '+' and digits, such as {example}"),
     ))
 }

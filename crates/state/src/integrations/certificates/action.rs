@@ -204,7 +204,10 @@ fn renew(state: &mut State, step: &mut ApplyStep<'_>, owner: TenantId, name: &st
 impl AcmeSettings {
     fn check(&self) -> Result<(), Refusal> {
         if self.names.len() > NODE_NAMES_MAX {
-            return Err(invalid("names", reason!(BadList, "are more than {NODE_NAMES_MAX}")));
+            return Err(invalid(
+                "names",
+                reason!(BadList as at_most(most = NODE_NAMES_MAX), "are more than {NODE_NAMES_MAX}"),
+            ));
         }
         self.names.iter().try_for_each(|name| check_name("names", name))?;
         check_len("directory", &self.directory, URL_MAX)?;

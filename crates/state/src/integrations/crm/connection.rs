@@ -71,13 +71,15 @@ fn check_values<'a>(
     mut values: impl ExactSizeIterator<Item = (&'a String, &'a String)>,
 ) -> Result<(), ValidationError> {
     if values.len() > PARAMETERS_MAX {
-        return Err(ValidationError::new(field, reason!(BadList, "must be at most {PARAMETERS_MAX}")));
+        return Err(ValidationError::new(
+            field,
+            reason!(BadList as at_most(most = PARAMETERS_MAX), "must be at most {PARAMETERS_MAX}"),
+        ));
     }
     let is_bad = |(name, value): &(&String, &String)| {
         name.len() > NAME_MAX || value.len() > VALUE_BYTES_MAX || value.chars().any(char::is_control)
     };
-    let why =
-        |name| reason!(BadFormat, "has {name:?}, which must be one line of at most {VALUE_BYTES_MAX} bytes");
+    let why = |name| reason!(BadFormat as too_long(most = VALUE_BYTES_MAX), "has {name:?}, which must be one line of at most {VALUE_BYTES_MAX} bytes");
     values.find(is_bad).map_or(Ok(()), |(name, _)| Err(ValidationError::new(field, why(excerpt(name)))))
 }
 
@@ -103,7 +105,10 @@ impl Resource for Crm {
         check_name("template", &self.template)?;
         check_url("url", &self.url)?;
         if self.url.contains(['?', '#']) {
-            return Err(ValidationError::new("url", reason!(BadUrl, "must end before any '?' or '#'")));
+            return Err(ValidationError::new(
+                "url",
+                reason!(BadUrl as query_in_url, "must end before any '?' or '#'"),
+            ));
         }
         check_values("parameters", self.parameters.iter())?;
         check_values("secrets", self.secrets.iter().map(|(name, secret)| (name, &secret.0)))
@@ -133,10 +138,7 @@ impl Resource for Crm {
         if state.all_of::<Crm>(tenant).filter(|other| other.name != self.name).count() < CRMS_PER_TENANT_MAX {
             return Ok(());
         }
-        let why = reason!(
-            TooMany,
-            "is one too many: a tenant can have {CRMS_PER_TENANT_MAX} CRMs; remove one first"
-        );
+        let why = reason!(TooMany as limit_reached(most = CRMS_PER_TENANT_MAX), "is one too many: a tenant can have {CRMS_PER_TENANT_MAX} CRMs; remove one first");
         Err(ValidationError::new("name", why))
     }
 

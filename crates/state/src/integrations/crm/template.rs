@@ -151,24 +151,33 @@ impl CrmTemplate {
 
     fn check_sizes(&self) -> Result<(), ValidationError> {
         if let Some((field, _)) = self.chains().into_iter().find(|(_, steps)| steps.len() > STEPS_MAX) {
-            return Err(ValidationError::new(field, reason!(BadList, "must have at most {STEPS_MAX} steps")));
+            return Err(ValidationError::new(
+                field,
+                reason!(BadList as at_most(most = STEPS_MAX), "must have at most {STEPS_MAX} steps"),
+            ));
         }
         if self.parameters.len() > PARAMETERS_MAX {
             return Err(ValidationError::new(
                 "parameters",
-                reason!(BadList, "must be at most {PARAMETERS_MAX}"),
+                reason!(BadList as at_most(most = PARAMETERS_MAX), "must be at most {PARAMETERS_MAX}"),
             ));
         }
         if self.concurrency.is_some_and(|limit| !(1..=CONCURRENCY_MAX).contains(&limit)) {
             return Err(ValidationError::new(
                 "concurrency",
-                reason!(OutOfRange, "must be 1 to {CONCURRENCY_MAX}"),
+                reason!(
+                    OutOfRange as out_of_range(least = 1, most = CONCURRENCY_MAX),
+                    "must be {least} to {CONCURRENCY_MAX}"
+                ),
             ));
         }
         if encode(self).len() > TEMPLATE_BYTES_MAX {
             return Err(ValidationError::new(
                 "lookup",
-                reason!(TooLong, "and the other steps must be at most 32 KiB together"),
+                reason!(
+                    TooLong as too_large(most = 32, unit = "KiB"),
+                    "and the other steps must be at most {most} {unit} together"
+                ),
             ));
         }
         Ok(())

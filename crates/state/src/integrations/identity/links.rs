@@ -185,7 +185,10 @@ fn ensure_user(
 ) -> Result<(), Refusal> {
     let IdentityAction { owner, email, name, .. } = action;
     if !provider.admits(email) {
-        return Err(invalid("email", reason!(NotAllowed, "is not in a domain of this identity provider")));
+        return Err(invalid(
+            "email",
+            reason!(NotAllowed as login_not_allowed, "is not in a domain of this identity provider"),
+        ));
     }
     if state.user_in_reach(*owner, email).is_some() {
         return Ok(());
@@ -194,13 +197,19 @@ fn ensure_user(
     if state.find::<User>(*owner, email).is_some() {
         return Err(invalid(
             "email",
-            reason!(WrongState, "is not confirmed yet; open your invitation first"),
+            reason!(WrongState as unconfirmed, "is not confirmed yet; open your invitation first"),
         ));
     }
     // A tenant runs its own identity provider, which can therefore assert any address.
     let role = provider.default_role.filter(|_| is_free && !needs_confirmation(state, *owner));
     let role = role.ok_or_else(|| {
-        invalid("email", reason!(UnknownReference, "has no user here; ask your administrator for one"))
+        invalid(
+            "email",
+            reason!(
+                UnknownReference as login_not_allowed,
+                "has no user here; ask your administrator for one"
+            ),
+        )
     })?;
     let provisional = !legacy::trusts_addresses(state) && *owner != TenantId::PROVIDER;
     let user = User { email: email.clone(), name: name.clone(), role, provisional, ..User::default() };

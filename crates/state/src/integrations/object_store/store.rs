@@ -182,7 +182,7 @@ impl ObjectStore {
 
     /// Validates the fields that a connection needs.
     pub fn check_access(&self) -> Result<(), ValidationError> {
-        let example = reason!(BadUrl, "must be an endpoint such as https://s3.eu-central-1.amazonaws.com");
+        let example = reason!(BadUrl as expects(example = "https://s3.eu-central-1.amazonaws.com"), "must be an endpoint such as {example}");
         let is_plain = self.url.bytes().all(|b| b.is_ascii_alphanumeric() || b":/._-[]".contains(&b));
         require("url", !self.url.is_empty() && is_plain, example)?;
         check_url("url", &self.url)?;
@@ -196,12 +196,20 @@ impl ObjectStore {
         require(
             "prefix",
             fits,
-            reason!(BadName, "must be a folder such as tandem/production: letters, digits, '.', '_' and '-'"),
+            reason!(BadName as expects(example = "tandem/production"), "must be a folder such as {example}: letters, digits, '.', '_' and '-'"),
         )?;
-        require("region", is_word(&self.region), reason!(BadFormat, "must be a region such as us-east-1"))?;
+        require(
+            "region",
+            is_word(&self.region),
+            reason!(BadFormat as expects(example = "us-east-1"), "must be a region such as {example}"),
+        )?;
         let key = &self.access_key_id;
         let fits = (1..=256).contains(&key.len()) && key.bytes().all(|b| b.is_ascii_graphic());
-        require("access_key_id", fits, reason!(BadFormat, "needs 1 to 256 ASCII characters without spaces"))?;
+        require(
+            "access_key_id",
+            fits,
+            reason!(BadFormat as bad_name(most = 256), "needs 1 to {most} ASCII characters without spaces"),
+        )?;
         check_secret("secret_access_key", &self.secret_access_key)
     }
 
@@ -209,21 +217,19 @@ impl ObjectStore {
         require(
             "backup_keep",
             (1..=BACKUPS_MAX).contains(&self.backup_keep),
-            reason!(OutOfRange, "must be 1 to 1000"),
+            reason!(OutOfRange as out_of_range(least = 1, most = 1000), "must be {least} to {most}"),
         )?;
         let passphrase = &self.backup_passphrase.0;
         let fits = passphrase.chars().count() >= PASSPHRASE_MIN && passphrase.len() <= 512;
         let is_unused = passphrase.is_empty() && self.backup_interval.is_none();
-        let why = reason!(
-            BadFormat,
-            "needs 12 to 512 characters, because it encrypts the backups (an export has it with --with-secrets)"
-        );
+        let why = reason!(BadFormat as bad_line(least = 12, most = 512), "needs {least} to {most} characters, because it encrypts the backups (an export has it with \
+                 --with-secrets)");
         require("backup_passphrase", fits || is_unused, why)?;
         let Some(Span(interval)) = self.backup_interval else { return Ok(()) };
         require(
             "backup_interval",
             (1_000..=YEAR_MS).contains(&interval),
-            reason!(OutOfRange, "must be between 1s and 365d"),
+            reason!(OutOfRange as out_of_range(least = "1s", most = "365d"), "must be between {least} and {most}"),
         )?;
         let fits = self.backup_max_age.is_none_or(|age| age.0 > interval);
         require("backup_max_age", fits, reason!(OutOfRange, "must be longer than backup_interval"))

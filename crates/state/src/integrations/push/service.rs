@@ -119,7 +119,7 @@ impl PushService {
             if is_required && text.is_empty() {
                 return Err(ValidationError::new(
                     field,
-                    reason!(Required, "is required for the kind {}", self.kind.name()),
+                    reason!(Required as required, "is required for the kind {}", self.kind.name()),
                 ));
             }
             if text.len() > URI_MAX || !text.bytes().all(|b| b.is_ascii_alphanumeric() || b"._-".contains(&b))
@@ -170,7 +170,10 @@ impl Resource for PushService {
             check_email("email", &self.email)?;
         }
         if self.wait.is_some_and(|wait| !(Span::seconds(2)..=Span::seconds(120)).contains(&wait)) {
-            return Err(ValidationError::new("wait", reason!(OutOfRange, "must be from 2s to 2m")));
+            return Err(ValidationError::new(
+                "wait",
+                reason!(OutOfRange as out_of_range(least = "2s", most = "2m"), "must be from {least} to {most}"),
+            ));
         }
         if self.private_key.is_none() || self.private_key.0.len().max(self.public_key.len()) > KEY_BYTES_MAX {
             let why = reason!(

@@ -180,18 +180,18 @@ impl SmsGateway {
         ensure(
             has_account,
             "account",
-            reason!(BadFormat, "must be the system ID: 1 to 64 ASCII characters without spaces"),
+            reason!(BadFormat as bad_name(most = 64), "must be the system ID: 1 to {most} ASCII characters without spaces"),
         )?;
         ensure(
             is_plain(&self.system_type),
             "system_type",
-            reason!(BadFormat, "must be at most 64 ASCII characters without spaces"),
+            reason!(BadFormat as bad_name(most = 64), "must be at most {most} ASCII characters without spaces"),
         )?;
         let is_pem = self.ca.len() <= 16_384 && self.ca.contains("-----BEGIN CERTIFICATE-----");
         ensure(
             self.ca.is_empty() || is_pem,
             "ca",
-            reason!(BadCertificate, "must be a PEM certificate of at most 16 KB"),
+            reason!(BadCertificate as too_large(most = 16, unit = "KB"), "must be a PEM certificate of at most {most} {unit}"),
         )
     }
 
@@ -249,13 +249,17 @@ impl Resource for SmsGateway {
         ensure(
             (1..=1_000).contains(&self.per_second),
             "per_second",
-            reason!(OutOfRange, "must be 1 to 1000"),
+            reason!(OutOfRange as out_of_range(least = 1, most = 1000), "must be {least} to {most}"),
         )?;
-        ensure((1..=100).contains(&self.window), "window", reason!(OutOfRange, "must be 1 to 100"))?;
+        ensure(
+            (1..=100).contains(&self.window),
+            "window",
+            reason!(OutOfRange as out_of_range(least = 1, most = 100), "must be {least} to {most}"),
+        )?;
         ensure(
             (1..=3_600).contains(&self.enquire_link_s),
             "enquire_link_s",
-            reason!(OutOfRange, "must be 1 to 3600"),
+            reason!(OutOfRange as out_of_range(least = 1, most = 3600), "must be {least} to {most}"),
         )
     }
 

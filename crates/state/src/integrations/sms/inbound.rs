@@ -193,7 +193,7 @@ fn add_fragment(
     Concatenation { reference, total, number }: Concatenation,
 ) -> Result<(), Refusal> {
     if sms.text.len() > PART_UNITS_MAX {
-        return Err(invalid("text", reason!(TooLong, "is too long for a part")));
+        return Err(invalid("text", reason!(TooLong as oversized, "is too long for a part")));
     }
     let key = FragmentKey { did: sms.did.clone(), remote: sms.remote.clone(), reference, total };
     let known = state.sms.fragments.get(&key);

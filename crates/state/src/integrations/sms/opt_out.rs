@@ -154,7 +154,7 @@ pub(super) fn check_recipient(
     if has_opted_out(common, tenant, remote) {
         return Err(invalid(
             "to",
-            reason!(OptedOut, "has opted out of your SMS, and can send START to get them again"),
+            reason!(OptedOut as opted_out, "has opted out of your SMS, and can send START to get them again"),
         ));
     }
     let listed = common.index().usage.of(tenant, Share::SmsOptOuts);

@@ -33,12 +33,15 @@ pub struct SmsRate {
 pub(crate) fn check_sms_rates(rates: &[SmsRate]) -> Result<(), ValidationError> {
     let error = |why: Reason| Err(ValidationError::new("sms", why));
     if rates.len() > RATES_MAX {
-        return error(reason!(BadList, "has more than {RATES_MAX} prices"));
+        return error(reason!(BadList as at_most(most = RATES_MAX), "has more than {RATES_MAX} prices"));
     }
     let mut previous = "";
     for SmsRate { prefix, per_part } in rates {
         if prefix != "+" && check_e164("sms", prefix).is_err() {
-            return error(reason!(BadNumber, "has {:?}, which is not a prefix such as +44", excerpt(prefix)));
+            return error(reason!(
+                BadNumber as bad_value(value = excerpt(prefix), example = "+44"),
+                "has {value:?}, which is not a prefix such as {example}"
+            ));
         }
         if *per_part < Money(0) {
             return error(reason!(OutOfRange, "has a price below zero for {prefix}"));
@@ -84,7 +87,10 @@ pub(super) fn sms_charges(
         let unpriced = || {
             invalid(
                 "to",
-                reason!(Unavailable, "has no SMS price in the account's rate deck; ask your provider"),
+                reason!(
+                    Unavailable as ask_provider,
+                    "has no SMS price in the account's rate deck; ask your provider"
+                ),
             )
         };
         let each = common.sms_price(&terms.rate_deck, &sms.remote).ok_or_else(unpriced)?;

@@ -104,26 +104,30 @@ impl Sms {
 fn check_sms_sender(common: &Common, numbers: &Numbers, sms: &OutboundSms) -> Result<(), Refusal> {
     crate::commerce::cutover::check_active(common, sms.tenant)?;
     let own = numbers.find_hosted_did(common, &sms.did).filter(|(tenant, _)| *tenant == sms.tenant);
-    let (_, number) =
-        own.ok_or_else(|| invalid("from", reason!(UnknownReference, "is not one of the tenant's DIDs")))?;
+    let (_, number) = own.ok_or_else(|| {
+        invalid("from", reason!(UnknownReference as not_own_number, "is not one of the tenant's DIDs"))
+    })?;
     let settings = number.sms.as_ref();
     let settings = settings.ok_or_else(|| {
-        invalid("from", reason!(WrongState, "has no SMS; turn it on in the number's settings"))
+        invalid("from", reason!(WrongState as sms_off, "has no SMS; turn it on in the number's settings"))
     })?;
     if !sms.extension.is_empty() && !settings.extensions.contains(&sms.extension) {
         return Err(invalid(
             "from",
-            reason!(NotAllowed, "does not list extension {} for SMS", sms.extension),
+            reason!(NotAllowed as sms_off, "does not list extension {} for SMS", sms.extension),
         ));
     }
     if check_e164("to", &sms.remote).is_err() || sms.remote.len() < "+1234567".len() {
         return Err(invalid(
             "to",
-            reason!(BadNumber, "must be a complete phone number, such as +447700900123"),
+            reason!(
+                BadNumber as expects(example = "+447700900123"),
+                "must be a complete phone number, such as {example}"
+            ),
         ));
     }
     if sms.remote == sms.did {
-        return Err(invalid("to", reason!(Mismatch, "is the sender's own number")));
+        return Err(invalid("to", reason!(Mismatch as cannot_receive_sms, "is the sender's own number")));
     }
     Ok(())
 }
@@ -150,13 +154,19 @@ fn check_sms_destination(
     if !terms.allow.contains(&class) {
         return Err(invalid(
             "to",
-            reason!(NotAllowed, "is a number of the class {class}, which the account does not allow"),
+            reason!(
+                NotAllowed as class_not_allowed,
+                "is a number of the class {class}, which the account does not allow"
+            ),
         ));
     }
     if commerce.probation_bars(common, sms.tenant, class, &sms.remote) {
         return Err(invalid(
             "to",
-            reason!(NotAllowed, "is abroad, and a new account can send only within its country"),
+            reason!(
+                NotAllowed as abroad_on_probation,
+                "is abroad, and a new account can send only within its country"
+            ),
         ));
     }
     Ok(())
@@ -168,13 +178,18 @@ fn deliver_sms_here(
     sms: &mut OutboundSms,
 ) -> Result<MessageId, Refusal> {
     let recipient = sms_recipient(&state.common, &state.commerce, &sms.remote)
-        .ok_or_else(|| invalid("to", reason!(Unavailable, "cannot receive SMS")))?;
+        .ok_or_else(|| invalid("to", reason!(Unavailable as cannot_receive_sms, "cannot receive SMS")))?;
     if state.is_moving(recipient) {
-        return Err(invalid("to", reason!(Unavailable, "cannot receive SMS at present")));
+        return Err(invalid(
+            "to",
+            reason!(Unavailable as cannot_receive_sms, "cannot receive SMS at present"),
+        ));
     }
     let id = record_sms(state, step, sms, DeliveryState::Delivered)?;
     let posted = post_inbound_sms(state, step, recipient, (&sms.remote, &sms.did), &sms.text, sms.parts);
-    posted.map(|()| id).map_err(|_| invalid("to", reason!(Unavailable, "cannot receive SMS at present")))
+    posted.map(|()| id).map_err(|_| {
+        invalid("to", reason!(Unavailable as cannot_receive_sms, "cannot receive SMS at present"))
+    })
 }
 
 fn queue_sms(
@@ -184,7 +199,13 @@ fn queue_sms(
 ) -> Result<MessageId, Refusal> {
     let gateway = sms_gateway_for(&state.common, &state.numbers, &sms.did, &sms.remote);
     let unreachable = || {
-        invalid("to", reason!(Unavailable, "is reached by no SMS gateway from this DID; ask your provider"))
+        invalid(
+            "to",
+            reason!(
+                Unavailable as ask_provider,
+                "is reached by no SMS gateway from this DID; ask your provider"
+            ),
+        )
     };
     sms.gateway = gateway.ok_or_else(unreachable)?.name.clone();
     let tables = &state.sms;
@@ -235,13 +256,14 @@ impl OutboundSms {
 
 fn count_parts(text: &str) -> Result<u32, Refusal> {
     if text.trim().is_empty() {
-        return Err(invalid("text", reason!(Required, "is empty")));
+        return Err(invalid("text", reason!(Required as required, "is empty")));
     }
     // A part holds at most 160 characters of four bytes, so a longer text need not be encoded.
     let parts = (text.len() <= PARTS_MAX as usize * 640).then(|| Segments::of(text).count());
     let why = reason!(
-        TooLong,
-        "needs more than 10 parts: shorten it to 1,530 characters, or to 670 with emoji or non-Latin letters"
+        TooLong as sms_too_long(most = "1,530", most_unicode = 670),
+        "needs more than 10 parts: shorten it to {most} characters, or to {most_unicode} with emoji or non-Latin \
+         letters"
     );
     parts.filter(|parts| *parts <= PARTS_MAX).ok_or_else(|| invalid("text", why))
 }

@@ -118,7 +118,7 @@ impl Resource for SpeechService {
         if self.url.is_empty() {
             return Err(ValidationError::new(
                 "url",
-                reason!(Required, "is missing: give one such as https://api.openai.com/v1"),
+                reason!(Required as expects(example = "https://api.openai.com/v1"), "is missing: give one such as {example}"),
             ));
         }
         check_url("url", &self.url)?;
@@ -128,11 +128,14 @@ impl Resource for SpeechService {
         if !(100..=30_000).contains(&self.say_timeout.0) {
             return Err(ValidationError::new(
                 "say_timeout",
-                reason!(OutOfRange, "must be between 100ms and 30s"),
+                reason!(OutOfRange as out_of_range(least = "100ms", most = "30s"), "must be between {least} and {most}"),
             ));
         }
         if self.mail_wait.0 > 600_000 {
-            return Err(ValidationError::new("mail_wait", reason!(OutOfRange, "must be at most 10m")));
+            return Err(ValidationError::new(
+                "mail_wait",
+                reason!(OutOfRange as at_most(most = "10m"), "must be at most {most}"),
+            ));
         }
         if self.api_key.is_none() { Ok(()) } else { check_secret("api_key", &self.api_key) }
     }

@@ -34,7 +34,10 @@ impl SpeechSettings {
         if self.service.is_empty() {
             return Err(ValidationError::new(
                 "speech",
-                reason!(Required, "needs a `service`: one of the provider's `speech_services`"),
+                reason!(
+                    Required as needs_speech_service,
+                    "needs a `service`: one of the provider's `speech_services`"
+                ),
             ));
         }
         check_line("speech", &self.voice)

@@ -146,7 +146,10 @@ impl Speech {
         if !may_transcribe(common, key, true) {
             return Err(invalid(
                 "speech",
-                reason!(WrongState, "is off: select a speech service that has a transcription model"),
+                reason!(
+                    WrongState as needs_speech_service,
+                    "is off: select a speech service that has a transcription model"
+                ),
             ));
         }
         self.enqueue_transcript(common, commerce, outbox, key, true)

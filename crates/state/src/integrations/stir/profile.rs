@@ -150,13 +150,17 @@ impl StirShaken {
             ("crl_signers", &self.crl_signers, 16),
         ];
         for (field, text, kib) in texts {
-            require(field, text.len() <= kib * 1_024, reason!(TooLong, "is longer than {kib} KiB"))?;
+            require(
+                field,
+                text.len() <= kib * 1_024,
+                reason!(TooLong as too_large(most = kib, unit = "KiB"), "is longer than {kib} {unit}"),
+            )?;
         }
         for (field, trunks) in self.trunk_lists() {
             require(
                 field,
                 trunks.len() <= TRUNKS_MAX,
-                reason!(BadList, "has more than {TRUNKS_MAX} trunks"),
+                reason!(BadList as at_most(most = TRUNKS_MAX), "has more than {TRUNKS_MAX} trunks"),
             )?;
         }
         Ok(())
@@ -189,11 +193,11 @@ impl StirShaken {
             return require(
                 "certificate",
                 !is_needed,
-                reason!(Required, "is required for signing; give the STI certificate in PEM"),
+                reason!(Required as required, "is required for signing; give the STI certificate in PEM"),
             );
         }
         let why = reason!(
-            Required,
+            Required as required,
             "is required with a certificate; give its key in PEM, or export with --with-secrets"
         );
         require("private_key", !self.private_key.is_none(), why)?;
@@ -253,7 +257,7 @@ impl Resource for StirShaken {
         require(
             "trusted_roots",
             has_roots,
-            reason!(Required, "is required for verification; give the STI-CAs' roots in PEM"),
+            reason!(Required as required, "is required for verification; give the STI-CAs' roots in PEM"),
         )?;
         let is_apart = self.trusted_trunks.iter().all(|trunk| !self.verify_trunks.contains(trunk));
         require(

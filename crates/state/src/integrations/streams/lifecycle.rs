@@ -165,7 +165,7 @@ fn fork(state: &mut State, step: &mut ApplyStep<'_>, id: CallId, settings: &Stre
     let steps = [(String::new(), settings.clone().into())].into();
     if state.missing_paid_feature(tenant, &Callflow { steps, ..Callflow::default() }).is_some() {
         return Err(Refusal::PaymentRequired(reason!(
-            NotAllowed,
+            NotAllowed as feature_not_enabled,
             "the tenant's plans do not include `stream`"
         )));
     }

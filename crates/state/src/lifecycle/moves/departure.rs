@@ -182,7 +182,13 @@ pub(super) fn start(state: &mut State, step: &mut ApplyStep<'_>, name: &str, to:
     check_non_blank_len("to", &to.url, URL_MAX)?;
     check_non_blank_len("token", &to.token.0, URL_MAX)?;
     if !(1..=ADDRESSES_MAX).contains(&to.sip.len()) {
-        return Err(invalid("sip", reason!(BadList, "are not 1 to {ADDRESSES_MAX} addresses")));
+        return Err(invalid(
+            "sip",
+            reason!(
+                BadList as out_of_range(least = 1, most = ADDRESSES_MAX),
+                "are not {least} to {ADDRESSES_MAX} addresses"
+            ),
+        ));
     }
     if !tenant.reseller.is_empty() {
         let reseller = &tenant.reseller;

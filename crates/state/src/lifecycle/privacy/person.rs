@@ -81,8 +81,8 @@ impl State {
             return Err(invalid(
                 "number",
                 reason!(
-                    BadNumber,
-                    "is neither an extension, such as 101, nor a number, such as +442079460123"
+                    BadNumber as expects(example = "101"),
+                    "is neither an extension, such as {example}, nor a number, such as +442079460123"
                 ),
             ));
         }

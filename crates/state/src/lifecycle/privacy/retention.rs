@@ -83,17 +83,20 @@ impl Resource for Retention {
         if !names.contains(&self.name.as_str()) {
             return Err(ValidationError::new(
                 "name",
-                reason!(BadFormat, "is not one of {}", names.join(", ")),
+                reason!(BadFormat as not_among(choices = names.join(", ")), "is not one of {choices}"),
             ));
         }
         if self.keep < Span::seconds(1) {
-            let why = reason!(Required, "needs a duration such as 730d; to keep everything, delete the rule");
+            let why = reason!(
+                Required as expects(example = "730d"),
+                "needs a duration such as {example}; to keep everything, delete the rule"
+            );
             return Err(ValidationError::new("keep", why));
         }
         if self.keep.0 < DAY_MS && !self.allow_short {
             let why = reason!(
-                OutOfRange,
-                "is less than a day (`m` means minutes): write days, such as 180d, or set `allow_short`"
+                OutOfRange as expects(example = "180d"),
+                "is less than a day (`m` means minutes): write days, such as {example}, or set `allow_short`"
             );
             return Err(ValidationError::new("keep", why));
         }

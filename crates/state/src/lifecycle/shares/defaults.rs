@@ -61,7 +61,10 @@ impl DefaultShare {
             }
         }
         if self.keep.is_some_and(|keep| !(DAY_MS..=365 * DAY_MS).contains(&keep.0)) {
-            return Err(ValidationError::new("keep", reason!(OutOfRange, "must be 1d to 365d")));
+            return Err(ValidationError::new(
+                "keep",
+                reason!(OutOfRange as out_of_range(least = "1d", most = "365d"), "must be {least} to {most}"),
+            ));
         }
         Ok(())
     }
@@ -92,7 +95,10 @@ impl Resource for DefaultShare {
         // A default above the tenants' part of a table would let the first tenant take all of it.
         let most = if built_in.is_capped { Some(built_in.standard) } else { wanted.for_tenants() };
         if let Some(most) = most.filter(|most| wanted.standard > *most) {
-            return Err(ValidationError::new("standard", reason!(OutOfRange, "must be at most {most}")));
+            return Err(ValidationError::new(
+                "standard",
+                reason!(OutOfRange as at_most(most), "must be at most {most}"),
+            ));
         }
         if wanted.probation > wanted.standard {
             let why = reason!(OutOfRange, "must be at most the default, which is {}", wanted.standard);

@@ -91,7 +91,10 @@ impl Resource for Callflow {
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         let is_new = |step: &Step| step.kind() == "queue" && step.then.contains_key(QueueExits::UNSTAFFED);
         if crate::queues::legacy::predates_unstaffed(state) && self.steps.values().any(is_new) {
-            let why = reason!(NotApplicable, "can have the outcome `unstaffed` when all nodes are upgraded");
+            let why = reason!(
+                NotApplicable as ask_provider,
+                "can have the outcome `unstaffed` when all nodes are upgraded"
+            );
             return Err(ValidationError::new("steps", why));
         }
         Ok(())

@@ -66,7 +66,7 @@ impl Resource for InnerNetwork {
         if self.tenants().len() > TENANTS_MAX {
             return Err(ValidationError::new(
                 "tenants",
-                reason!(TooMany, "has more than {TENANTS_MAX} names"),
+                reason!(TooMany as at_most(most = TENANTS_MAX), "has more than {TENANTS_MAX} names"),
             ));
         }
         if self.purpose == Some(InnerPurpose::StirShaken) && !self.tenants().is_empty() {

@@ -84,7 +84,10 @@ impl CallLabel {
 pub(crate) fn check(prefix: Option<&str>, alert_info: Option<&str>) -> Result<(), ValidationError> {
     let (prefix, alert_info) = (prefix.unwrap_or_default(), alert_info.unwrap_or_default());
     if prefix.chars().count() > PREFIX_CHARS_MAX || prefix.contains(char::is_control) {
-        let why = reason!(TooLong, "must be one line of up to {PREFIX_CHARS_MAX} characters");
+        let why = reason!(
+            TooLong as too_long(most = PREFIX_CHARS_MAX),
+            "must be one line of up to {PREFIX_CHARS_MAX} characters"
+        );
         return Err(ValidationError::new("caller_name_prefix", why));
     }
     let is_word = alert_info.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
@@ -92,8 +95,8 @@ pub(crate) fn check(prefix: Option<&str>, alert_info: Option<&str>) -> Result<()
     let is_whole = is_printable && alert_info.starts_with('<') && alert_info.contains('>');
     if alert_info.len() > ALERT_INFO_MAX || !(is_word || is_whole) {
         let why = reason!(
-            BadName,
-            "must be a word such as Bellcore-dr2, or a value such as <urn:alert:source:external>, of up to \
+            BadName as expects(example = "Bellcore-dr2"),
+            "must be a word such as {example}, or a value such as <urn:alert:source:external>, of up to \
              {ALERT_INFO_MAX} characters"
         );
         return Err(ValidationError::new("alert_info", why));

@@ -181,7 +181,7 @@ impl Resource for ScheduledCall {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("id", &self.id)?;
         if !is_number(&self.calls) {
-            return Err(ValidationError::new("calls", reason!(BadNumber, "is no number")));
+            return Err(ValidationError::new("calls", reason!(BadNumber as needs_number, "is no number")));
         }
         let is_dialled = |number: &str| {
             let fits = |b: u8| b.is_ascii_digit() || b"+*#".contains(&b);
@@ -189,7 +189,7 @@ impl Resource for ScheduledCall {
         };
         match &self.to {
             ScheduledTarget::Number(number) if !is_dialled(number) => {
-                Err(ValidationError::new("to", reason!(UnknownReference, "names no number")))
+                Err(ValidationError::new("to", reason!(UnknownReference as needs_number, "names no number")))
             }
             _ => Ok(()),
         }
@@ -204,7 +204,7 @@ impl Resource for ScheduledCall {
         let now = edge.now();
         self.at = self.at.max(now);
         if self.at.since_ms(now) > AHEAD_MS_MAX {
-            Err(ValidationError::new("at", reason!(OutOfRange, "is more than a year ahead")))
+            Err(ValidationError::new("at", reason!(OutOfRange as too_far_ahead, "is more than a year ahead")))
         } else {
             Ok(())
         }
@@ -234,18 +234,14 @@ impl Resource for ScheduledCall {
             (all + 1, own + usize::from(other.concerns_extension(self.calling_extension())))
         });
         if own >= PER_EXTENSION_MAX || all >= PER_TENANT_MAX {
-            let why = reason!(
-                TooMany,
-                "exceeds the limit: an extension can have {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}",
-                was = "is one too many: an extension has {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}"
-            );
+            let why = reason!(TooMany as scheduled_calls_limit(per_extension = PER_EXTENSION_MAX, per_tenant = PER_TENANT_MAX), "exceeds the limit: an extension can have {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}", was = "is one too many: an extension has {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}");
             return Err(ValidationError::new("id", why));
         }
         match state.is_emergency(tenant, &self.calls) {
             true => Err(ValidationError::new(
                 "calls",
                 reason!(
-                    EmergencyNumber,
+                    EmergencyNumber as emergency_number,
                     "is an emergency number, which cannot be called automatically",
                     was = "is a number for help: only people call there"
                 ),

@@ -67,7 +67,7 @@ impl State {
             self.conferences.participants_of(&self.calls, tenant, room).map(|(call, _)| call.id).collect();
         let check_present = |call: &CallId| match participants.contains(call) {
             true => Ok(()),
-            false => Err(invalid("call", reason!(WrongState, "is not in this room"))),
+            false => Err(invalid("call", reason!(WrongState as not_in_call, "is not in this room"))),
         };
         match change {
             ConferenceChange::Mute { call, on } => {
@@ -88,7 +88,7 @@ impl State {
                     return Err(invalid(
                         "room",
                         reason!(
-                            EmptyConference,
+                            EmptyConference as empty_conference,
                             "has no participants, so it cannot be locked",
                             was = "has nobody in it who could lock it"
                         ),

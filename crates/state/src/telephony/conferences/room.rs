@@ -169,13 +169,20 @@ impl Resource for Conference {
         for (field, pin) in [("pin", &self.pin), ("moderator_pin", &self.moderator_pin)] {
             let fits = (4..=12).contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit());
             if !pin.is_empty() && !fits {
-                return Err(ValidationError::new(field, reason!(BadFormat, "is not 4 to 12 digits")));
+                return Err(ValidationError::new(
+                    field,
+                    reason!(BadFormat as digits_between(least = 4, most = 12), "is not {least} to {most} digits"),
+                ));
             }
         }
         if !self.moderator_pin.is_empty() && self.pin.is_empty() {
             return Err(ValidationError::new(
                 "moderator_pin",
-                reason!(Required, "requires a `pin`", was = "is never asked for where there is no `pin`"),
+                reason!(
+                    Required as needs_room_pin,
+                    "requires a `pin`",
+                    was = "is never asked for where there is no `pin`"
+                ),
             ));
         }
         if !self.pin.is_empty()
@@ -185,7 +192,7 @@ impl Resource for Conference {
             return Err(ValidationError::new(
                 "moderator_pin",
                 reason!(
-                    AmbiguousPin,
+                    AmbiguousPin as ambiguous_pin,
                     "is ambiguous, because one PIN is a prefix of the other",
                     was = "begins like `pin`: nobody could tell which one is typed"
                 ),
@@ -194,15 +201,14 @@ impl Resource for Conference {
         if self.calls.len() > DIAL_OUT_MAX || !self.calls.iter().all(|number| is_number(number)) {
             return Err(ValidationError::new(
                 "calls",
-                reason!(
-                    BadList,
-                    "must be at most {DIAL_OUT_MAX} numbers",
-                    was = "are not up to {DIAL_OUT_MAX} numbers"
-                ),
+                reason!(BadList as bad_numbers(most = DIAL_OUT_MAX), "must be at most {DIAL_OUT_MAX} numbers", was = "are not up to {DIAL_OUT_MAX} numbers"),
             ));
         }
         if !(2..=MEMBERS_MAX).contains(&self.members) {
-            return Err(ValidationError::new("members", reason!(OutOfRange, "are not 2 to {MEMBERS_MAX}")));
+            return Err(ValidationError::new(
+                "members",
+                reason!(OutOfRange as out_of_range(least = 2, most = MEMBERS_MAX), "are not {least} to {MEMBERS_MAX}"),
+            ));
         }
         Ok(())
     }
@@ -212,7 +218,7 @@ impl Resource for Conference {
             true => Err(ValidationError::new(
                 "calls",
                 reason!(
-                    EmergencyNumber,
+                    EmergencyNumber as emergency_number,
                     "include an emergency number, which cannot be called automatically",
                     was = "have a number for help: only people call there"
                 ),

@@ -109,19 +109,19 @@ impl Resource for Location {
         if matches!(self.address.country.as_bytes(), b"UK" | b"EU" | b"AA" | b"ZZ" | [b'Q', b'M'..=b'Z']) {
             return Err(ValidationError::new(
                 "address",
-                reason!(BadCountry, "needs an ISO 3166-1 country code, such as GB"),
+                reason!(BadCountry as expects(example = "GB"), "needs an ISO 3166-1 country code, such as {example}"),
             ));
         }
         if self.networks.len() > NETWORKS_MAX {
             return Err(ValidationError::new(
                 "networks",
-                reason!(BadList, "has more than {NETWORKS_MAX} entries"),
+                reason!(BadList as at_most(most = NETWORKS_MAX), "has more than {NETWORKS_MAX} entries"),
             ));
         }
         if self.notify.len() > CONTACTS_MAX {
             return Err(ValidationError::new(
                 "notify",
-                reason!(BadList, "has more than {CONTACTS_MAX} addresses"),
+                reason!(BadList as at_most(most = CONTACTS_MAX), "has more than {CONTACTS_MAX} addresses"),
             ));
         }
         self.notify.iter().try_for_each(|address| check_email("notify", address))
@@ -132,7 +132,7 @@ impl Resource for Location {
         if others.count() >= PER_TENANT_MAX {
             return Err(ValidationError::new(
                 "name",
-                reason!(TooMany, "exceeds the {PER_TENANT_MAX} locations of a tenant"),
+                reason!(TooMany as limit_reached(most = PER_TENANT_MAX), "exceeds the {PER_TENANT_MAX} locations of a tenant"),
             ));
         }
         Ok(())

@@ -139,7 +139,7 @@ pub(crate) fn check_not_emergency(
     if is_reserved(common, tenant, number) {
         return Err(ValidationError::new(
             field,
-            reason!(BadNumber, "must not use the emergency number {number}"),
+            reason!(BadNumber as emergency_number, "must not use the emergency number {number}"),
         ));
     }
     Ok(())

@@ -46,10 +46,13 @@ impl StreetParts {
     pub(super) fn check(&self) -> Result<(), ValidationError> {
         const FIELD: &str = "street_parts";
         if self.road.trim().is_empty() {
-            return Err(ValidationError::new(FIELD, reason!(Required, "needs a road")));
+            return Err(ValidationError::new(FIELD, reason!(Required as bad_street, "needs a road")));
         }
         if !self.house_number.bytes().all(|byte| byte.is_ascii_digit()) {
-            let why = reason!(BadFormat, "needs a house_number of digits; the rest belongs in house_suffix");
+            let why = reason!(
+                BadFormat as bad_street,
+                "needs a house_number of digits; the rest belongs in house_suffix"
+            );
             return Err(ValidationError::new(FIELD, why));
         }
         let StreetParts {

@@ -5,7 +5,7 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tandem_callflow::reason;
+use tandem_callflow::{Message, message, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -97,11 +97,7 @@ impl ClosedDays {
         check_line("days", &self.name)?;
         let parse = |text: &str| {
             DateRule::parse(text).filter(|_| text.len() <= NAME_MAX).ok_or_else(|| {
-                let why = reason!(
-                    BadFormat,
-                    "{:?} is not a date such as 2027-03-26, 12-25, \"fourth Thursday of November\" or \"Easter +1\"",
-                    excerpt(text)
-                );
+                let why = reason!(BadFormat as bad_value(value = excerpt(text), example = "2027-03-26"), "{value:?} is not a date such as {example}, 12-25, \"fourth Thursday of November\" or \"Easter +1\"");
                 ValidationError::new("days", why)
             })
         };
@@ -111,8 +107,7 @@ impl ClosedDays {
         }
         let last = parse(&self.until)?;
         if matches!((first, last), (DateRule::Once(start), DateRule::Once(end)) if end < start) {
-            let why =
-                reason!(OutOfRange, "the last day {} is before the first day {}", self.until, self.date);
+            let why = reason!(OutOfRange as ends_before_start(last = self.until, first = self.date), "the last day {last} is before the first day {first}");
             return Err(ValidationError::new("days", why));
         }
         // A recurring range that is empty in seven years in a row is a mistake.
@@ -125,13 +120,8 @@ impl ClosedDays {
     }
 
     fn not_a_range(&self) -> ValidationError {
-        let why = reason!(
-            OutOfRange,
-            "{} to {} is not a range: both ends must recur alike, with the last day after the first, and at most a year \
-             (300 days if yearly, 21 if monthly) between them",
-            self.date,
-            self.until
-        );
+        let why = reason!(OutOfRange as bad_day_range(first = self.date, last = self.until), "{first} to {last} is not a range: both ends must recur alike, with the last day after the \
+                 first, and at most a year (300 days if yearly, 21 if monthly) between them");
         ValidationError::new("days", why)
     }
 
@@ -218,21 +208,23 @@ impl HolidayList {
     }
 
     /// Says that the public holidays run out within a year, or that an upgrade has dropped a name that the list uses.
-    pub(crate) fn warning(&self, state: &Common, id: TenantId) -> Option<String> {
+    pub(crate) fn warning(&self, state: &Common, id: TenantId) -> Option<Message> {
         let (tenant, name, last) = (state.tenant_name(id), &self.name, YEARS.1);
         if !self.country.is_empty() && today(state, id).year() >= last {
-            return Some(format!(
-                "holiday list {tenant}/{name}: this release knows public holidays only until the end of {last}; upgrade \
-                 Tandem, or add the later ones to `days`"
-            ));
+            let warning = message!(
+                holidays_run_out(year = last),
+                "this release knows public holidays only until the end of {year}; upgrade Tandem, or add the later \
+                 ones to `days`"
+            );
+            return Some(warning.about("holiday list", &tenant, name));
         }
         let ValidationError { field, why } = self.check_against_table().err()?;
-        Some(format!("holiday list {tenant}/{name}: {field} {why}"))
+        Some(why.message()?.clone().between(&format!("{field} "), "").about("holiday list", &tenant, name))
     }
 }
 
 /// The warnings about a tenant's holiday lists.
-pub fn warnings(state: &Common, tenant: TenantId) -> impl Iterator<Item = String> {
+pub fn warnings(state: &Common, tenant: TenantId) -> impl Iterator<Item = Message> {
     state.all_of::<HolidayList>(tenant).filter_map(move |list| list.warning(state, tenant))
 }
 
@@ -261,21 +253,21 @@ impl Resource for HolidayList {
         {
             return Err(ValidationError::new(
                 "country",
-                reason!(Required, "is required with `region` or `except`"),
+                reason!(Required as required, "is required with `region` or `except`"),
             ));
         }
         for (field, names) in [("except", &self.except), ("include", &self.include)] {
             if names.len() > ENTRIES_MAX || names.iter().any(|name| name.len() > 2 * DISPLAY_NAME_MAX) {
                 return Err(ValidationError::new(
                     field,
-                    reason!(BadList, "must be at most {ENTRIES_MAX} names"),
+                    reason!(BadList as at_most(most = ENTRIES_MAX), "must be at most {ENTRIES_MAX} names"),
                 ));
             }
         }
         if self.days.len() > ENTRIES_MAX {
             return Err(ValidationError::new(
                 "days",
-                reason!(BadList, "has more than {ENTRIES_MAX} entries"),
+                reason!(BadList as at_most(most = ENTRIES_MAX), "has more than {ENTRIES_MAX} entries"),
             ));
         }
         self.days.iter().try_for_each(ClosedDays::check)

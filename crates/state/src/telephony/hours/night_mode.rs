@@ -142,13 +142,13 @@ impl Resource for NightMode {
         if !self.code.is_empty() && !self.code.strip_prefix('*').is_some_and(is_digits) {
             return Err(ValidationError::new(
                 "code",
-                reason!(BadNumber, "is not `*` and 2 to 8 digits, such as *281"),
+                reason!(BadNumber as expects(example = "*281"), "is not `*` and 2 to 8 digits, such as {example}"),
             ));
         }
         if self.extensions.len() > EXTENSIONS_MAX {
             return Err(ValidationError::new(
                 "extensions",
-                reason!(BadList, "has more than {EXTENSIONS_MAX} entries"),
+                reason!(BadList as at_most(most = EXTENSIONS_MAX), "has more than {EXTENSIONS_MAX} entries"),
             ));
         }
         let is_time = self
@@ -158,7 +158,7 @@ impl Resource for NightMode {
         if !self.auto_off.is_empty() && !is_time {
             return Err(ValidationError::new(
                 "auto_off",
-                reason!(BadFormat, "is not a time of day such as 07:00"),
+                reason!(BadFormat as expects(example = "07:00"), "is not a time of day such as {example}"),
             ));
         }
         Ok(())
@@ -172,7 +172,10 @@ impl Resource for NightMode {
     ) -> Result<(), ValidationError> {
         names::complete(&mut self.display_name, former.and_then(|former| former.display_name.as_ref()));
         if self.active.is_none() && self.until.is_some() {
-            return Err(ValidationError::new("until", reason!(Required, "needs `active: true`")));
+            return Err(ValidationError::new(
+                "until",
+                reason!(Required as incompatible, "needs `active: true`"),
+            ));
         }
         if self.active.is_some() || former.is_none() {
             *self = self.switched(self.is_active(edge.now()), self.until);

@@ -127,7 +127,7 @@ fn a_warning_comes_in_the_last_year_of_the_public_holidays() {
     state.common.time = time(&format!("{}-12-31T23:00:00Z", YEARS.1 - 1));
     assert_eq!(warnings(&state, ACME).count(), 0);
     state.common.time = state.time.plus_ms(3_600_000);
-    let found: Vec<String> = warnings(&state, ACME).collect();
+    let found: Vec<String> = warnings(&state, ACME).map(|one| one.text).collect();
     assert!(
         matches!(&found[..], [one] if one.starts_with("holiday list acme/closed: this release")),
         "{found:?}"

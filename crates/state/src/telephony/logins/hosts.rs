@@ -41,7 +41,10 @@ pub(crate) fn check(tenant: &Tenant) -> Result<(), ValidationError> {
     ];
     for (field, hosts, max) in lists {
         if hosts.len() > max {
-            return Err(ValidationError::new(field, reason!(BadList, "are more than {max}")));
+            return Err(ValidationError::new(
+                field,
+                reason!(BadList as at_most(most = max), "are more than {max}"),
+            ));
         }
         for host in hosts {
             if !(is_host(host) || host.parse::<IpAddr>().is_ok()) || *host != normalized(host) {

@@ -57,7 +57,10 @@ impl Resource for InstantMessage {
         } else {
             Err(ValidationError::new(
                 "body",
-                reason!(TooLong, "is longer than {INSTANT_MESSAGE_BYTES_MAX} bytes"),
+                reason!(
+                    TooLong as too_long(most = INSTANT_MESSAGE_BYTES_MAX),
+                    "is longer than {INSTANT_MESSAGE_BYTES_MAX} bytes"
+                ),
             ))
         }
     }

@@ -73,11 +73,11 @@ impl MailOauth {
         if !is_secure_url(&self.token_url) {
             return Err(ValidationError::new(
                 "oauth.token_url",
-                reason!(BadUrl, "must be a URL that starts with https://"),
+                reason!(BadUrl as needs_url, "must be a URL that starts with https://"),
             ));
         }
         if self.client_id.is_empty() {
-            return Err(ValidationError::new("oauth.client_id", reason!(Required, "is missing")));
+            return Err(ValidationError::new("oauth.client_id", reason!(Required as required, "is missing")));
         }
         check_line("oauth.client_id", &self.client_id)?;
         check_line("oauth.scope", &self.scope)?;

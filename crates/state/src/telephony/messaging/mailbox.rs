@@ -146,11 +146,17 @@ impl<'a> MailboxProfile<'a> {
     fn check(&self, emails: &[String], fields: [&'static str; 2]) -> Result<(), ValidationError> {
         let [emails_field, reception_field] = fields;
         if emails.len() > EMAILS_MAX {
-            return Err(ValidationError::new(emails_field, reason!(BadList, "are more than {EMAILS_MAX}")));
+            return Err(ValidationError::new(
+                emails_field,
+                reason!(BadList as at_most(most = EMAILS_MAX), "are more than {EMAILS_MAX}"),
+            ));
         }
         emails.iter().try_for_each(|address| check_email(emails_field, address))?;
         if !self.reception.is_empty() && !is_number(self.reception) {
-            return Err(ValidationError::new(reception_field, reason!(BadNumber, "is not a number")));
+            return Err(ValidationError::new(
+                reception_field,
+                reason!(BadNumber as needs_number, "is not a number"),
+            ));
         }
         if self.remote_access && pin::is_weak(self.pin, self.number) {
             let why = reason!(
@@ -207,19 +213,28 @@ impl Resource for SharedMailbox {
     fn check(&self) -> Result<(), ValidationError> {
         let is_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
         if !(1..=15).contains(&self.number.len()) || !is_digits(&self.number) {
-            return Err(ValidationError::new("number", reason!(BadNumber, "is not 1 to 15 digits")));
+            return Err(ValidationError::new(
+                "number",
+                reason!(BadNumber as digits_between(least = 1, most = 15), "is not {least} to {most} digits"),
+            ));
         }
         if self.name.len() > DISPLAY_NAME_MAX || self.name.chars().any(char::is_control) {
-            let why = reason!(BadFormat, "is not a line of up to {DISPLAY_NAME_MAX} bytes");
+            let why = reason!(BadFormat as too_long(most = DISPLAY_NAME_MAX), "is not a line of up to {DISPLAY_NAME_MAX} bytes");
             return Err(ValidationError::new("name", why));
         }
         if self.members.len() > MEMBERS_MAX {
-            return Err(ValidationError::new("members", reason!(BadList, "are more than {MEMBERS_MAX}")));
+            return Err(ValidationError::new(
+                "members",
+                reason!(BadList as at_most(most = MEMBERS_MAX), "are more than {MEMBERS_MAX}"),
+            ));
         }
         let profile = MailboxProfile::of_shared(self);
         let is_pin = (4..=12).contains(&profile.pin.len()) && is_digits(profile.pin);
         if !profile.pin.is_empty() && !is_pin {
-            return Err(ValidationError::new("pin", reason!(BadFormat, "is not 4 to 12 digits")));
+            return Err(ValidationError::new(
+                "pin",
+                reason!(BadFormat as digits_between(least = 4, most = 12), "is not {least} to {most} digits"),
+            ));
         }
         profile.check(&self.emails, ["emails", "reception"])
     }

@@ -93,11 +93,11 @@ impl Resource for VoicemailMessage {
         if !(1..=NAME_MAX).contains(&self.id.len()) || !self.id.bytes().all(|b| b.is_ascii_alphanumeric()) {
             return Err(ValidationError::new(
                 "id",
-                reason!(BadName, "is not 1 to {NAME_MAX} letters and digits"),
+                reason!(BadName as bad_name(most = NAME_MAX), "is not 1 to {NAME_MAX} letters and digits"),
             ));
         }
         if self.from.len() > PARTY_NUMBER_MAX || self.name.len() > DISPLAY_NAME_MAX {
-            return Err(ValidationError::new("from", reason!(TooLong, "is too long")));
+            return Err(ValidationError::new("from", reason!(TooLong as oversized, "is too long")));
         }
         Ok(())
     }

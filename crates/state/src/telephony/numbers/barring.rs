@@ -29,16 +29,23 @@ pub fn check(rules: &[String]) -> Result<(), ValidationError> {
     if let Some(rule) = rules.iter().find(|rule| parse(rule).is_some_and(|(_, pattern)| misses_e164(pattern)))
     {
         let shown = excerpt(rule);
-        let why =
-            reason!(BadFormat, "has {shown:?}, which matches no PSTN number; write it as in `deny +447.`");
+        let why = reason!(
+            BadFormat as bad_value(value = shown, example = "deny +447."),
+            "has {shown:?}, which matches no PSTN number; write it as in `{example}`"
+        );
         return Err(ValidationError::new("call_barring", why));
     }
     let is_wrong = |rule: &&String| !parse(rule).is_some_and(|(_, pattern)| pattern::is_valid(pattern));
     let why = match rules.iter().find(is_wrong).map(|rule| excerpt(rule)) {
         Some(shown) => {
-            reason!(BadFormat, "has {shown:?}, which is not a rule such as `deny +449.` or `permit 2XX`")
+            reason!(
+                BadFormat as bad_value(value = shown, example = "deny +449."),
+                "has {shown:?}, which is not a rule such as `{example}` or `permit 2XX`"
+            )
         }
-        None if rules.len() > RULES_MAX => reason!(BadList, "has more than {RULES_MAX} rules"),
+        None if rules.len() > RULES_MAX => {
+            reason!(BadList as at_most(most = RULES_MAX), "has more than {RULES_MAX} rules")
+        }
         None => return Ok(()),
     };
     Err(ValidationError::new("call_barring", why))

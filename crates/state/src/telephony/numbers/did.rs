@@ -127,25 +127,34 @@ impl Resource for Number {
         if !is_internal && check_e164("number", &self.number).is_err() {
             return Err(ValidationError::new(
                 "number",
-                reason!(BadNumber, "is neither E.164 ('+' and 1 to 15 digits) nor 1 to 15 digits"),
+                reason!(
+                    BadNumber as needs_number,
+                    "is neither E.164 ('+' and 1 to 15 digits) nor 1 to 15 digits"
+                ),
             ));
         }
         if is_internal && self.product.is_some() {
-            return Err(ValidationError::new("product", reason!(NotApplicable, "applies only to DIDs")));
+            return Err(ValidationError::new(
+                "product",
+                reason!(NotApplicable as not_own_number, "applies only to DIDs"),
+            ));
         }
         if is_internal && self.sms.is_some() {
-            return Err(ValidationError::new("sms", reason!(NotApplicable, "applies only to DIDs")));
+            return Err(ValidationError::new(
+                "sms",
+                reason!(NotApplicable as not_own_number, "applies only to DIDs"),
+            ));
         }
         if self.sms.as_ref().is_some_and(|sms| sms.extensions.len() > SMS_EXTENSIONS_MAX) {
             return Err(ValidationError::new(
                 "sms",
-                reason!(BadList, "has more than {SMS_EXTENSIONS_MAX} extensions"),
+                reason!(BadList as at_most(most = SMS_EXTENSIONS_MAX), "has more than {SMS_EXTENSIONS_MAX} extensions"),
             ));
         }
         crate::calls::label::check(self.caller_name_prefix.as_deref(), self.alert_info.as_deref())?;
         self.emergency_address.as_ref().map_or(Ok(()), |address| address.check("emergency_address"))?;
         if self.to == NumberTarget::default() {
-            Err(ValidationError::new("to", reason!(Required, "is missing")))
+            Err(ValidationError::new("to", reason!(Required as required, "is missing")))
         } else {
             Ok(())
         }
@@ -222,7 +231,10 @@ impl Resource for Number {
         if is_claimed || is_releasing(&state.outbox, &self.number) {
             return Err(ValidationError::new(
                 "number",
-                reason!(WrongState, "is being ordered, ported in or given back to its supplier"),
+                reason!(
+                    WrongState as number_in_transit,
+                    "is being ordered, ported in or given back to its supplier"
+                ),
             ));
         }
         self.product.as_ref().map_or(Ok(()), |name| state.check_product(tenant, name, ProductKind::Number))

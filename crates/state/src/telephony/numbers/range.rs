@@ -90,7 +90,10 @@ pub(crate) fn check_aging_days(days: u32) -> Result<(), ValidationError> {
     if days <= 3_650 {
         Ok(())
     } else {
-        Err(ValidationError::new("aging_days", reason!(OutOfRange, "must be at most 3650")))
+        Err(ValidationError::new(
+            "aging_days",
+            reason!(OutOfRange as at_most(most = 3650), "must be at most {most}"),
+        ))
     }
 }
 
@@ -123,7 +126,10 @@ impl Resource for NumberRange {
             ));
         }
         if self.monthly_cost < Money(0) {
-            return Err(ValidationError::new("monthly_cost", reason!(OutOfRange, "is below zero")));
+            return Err(ValidationError::new(
+                "monthly_cost",
+                reason!(OutOfRange as negative, "is below zero"),
+            ));
         }
         if !self.monthly_cost.is_zero() || !self.currency.is_empty() {
             check_currency(&self.currency)?;

@@ -67,14 +67,14 @@ impl DeniedPhone {
         if !self.firmware.is_empty() && !is_version(&self.firmware.replace('*', "0")) {
             return Err(ValidationError::new(
                 "firmware",
-                reason!(BadFormat, "must be a version or a pattern, such as 66.84.*"),
+                reason!(BadFormat as expects(example = "66.84.*"), "must be a version or a pattern, such as {example}"),
             ));
         }
         for (field, bound) in [("firmware_min", min), ("firmware_max", max)] {
             if !bound.is_empty() && !is_version(bound) {
                 return Err(ValidationError::new(
                     field,
-                    reason!(BadFormat, "must be a version, such as 66.85.0.5"),
+                    reason!(BadFormat as expects(example = "66.85.0.5"), "must be a version, such as {example}"),
                 ));
             }
         }
@@ -92,8 +92,8 @@ impl DeniedPhone {
         check_line("model", &self.model)?;
         if self.model.len() > MODEL_MAX || !model_name(&self.model).contains(char::is_alphanumeric) {
             let why = reason!(
-                BadFormat,
-                "must name a model in at most {MODEL_MAX} bytes, such as Yealink T46S or Yealink *"
+                BadFormat as expects(example = "Yealink"),
+                "must name a model in at most {MODEL_MAX} bytes, such as {example} T46S or Yealink *"
             );
             return Err(ValidationError::new("model", why));
         }
@@ -121,7 +121,7 @@ impl Resource for DeniedPhone {
         if self.reason.trim().is_empty() {
             return Err(ValidationError::new(
                 "reason",
-                reason!(Required, "is missing; say why the phone is denied"),
+                reason!(Required as required, "is missing; say why the phone is denied"),
             ));
         }
         check_line("reason", &self.reason)

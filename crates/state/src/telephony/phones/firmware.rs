@@ -53,7 +53,7 @@ impl Resource for Firmware {
         check_name("name", &self.name)?;
         check_vendor_and_model(&self.vendor, &self.model)?;
         if self.url.is_empty() {
-            return Err(ValidationError::new("url", reason!(Required, "is missing")));
+            return Err(ValidationError::new("url", reason!(Required as required, "is missing")));
         }
         if self.vendor == "acrobits" {
             return Err(ValidationError::new(

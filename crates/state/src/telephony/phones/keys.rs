@@ -145,7 +145,10 @@ fn is_text(text: &str, most: usize) -> bool {
 
 pub(crate) fn check_keys(field: &'static str, keys: &[PhoneKey]) -> Result<(), ValidationError> {
     if keys.len() > KEYS_MAX {
-        return Err(ValidationError::new(field, reason!(BadList, "has more than {KEYS_MAX} keys")));
+        return Err(ValidationError::new(
+            field,
+            reason!(BadList as at_most(most = KEYS_MAX), "has more than {KEYS_MAX} keys"),
+        ));
     }
     for (position, key) in (1..=KEYS_MAX).zip(keys) {
         if let Some(fault) = key.fault() {
@@ -179,7 +182,10 @@ impl Resource for KeyProfile {
         if !is_text(&self.display_name, DISPLAY_NAME_MAX) {
             return Err(ValidationError::new(
                 "display_name",
-                reason!(BadFormat, "is longer than {DISPLAY_NAME_MAX} bytes, or has a control character"),
+                reason!(
+                    BadFormat as too_long(most = DISPLAY_NAME_MAX),
+                    "is longer than {DISPLAY_NAME_MAX} bytes, or has a control character"
+                ),
             ));
         }
         check_keys("keys", &self.keys)

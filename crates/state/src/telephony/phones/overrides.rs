@@ -97,7 +97,7 @@ impl Resource for PhoneOverride {
         if self.settings.len() > SETTINGS_MAX {
             return Err(ValidationError::new(
                 "settings",
-                reason!(BadList, "has more than {SETTINGS_MAX} entries"),
+                reason!(BadList as at_most(most = SETTINGS_MAX), "has more than {SETTINGS_MAX} entries"),
             ));
         }
         for (name, value) in &self.settings {
@@ -107,7 +107,10 @@ impl Resource for PhoneOverride {
                 return Err(ValidationError::new("settings", why));
             }
             if value.len() > VALUE_MAX || value.chars().any(char::is_control) {
-                let why = reason!(BadFormat, "needs one line of up to {VALUE_MAX} bytes for {name}");
+                let why = reason!(
+                    BadFormat as too_long(most = VALUE_MAX),
+                    "needs one line of up to {VALUE_MAX} bytes for {name}"
+                );
                 return Err(ValidationError::new("settings", why));
             }
         }

@@ -111,7 +111,10 @@ fn set_login(
     let own = state.all_of::<Queue>(tenant).filter(|one| one.has_agent(agent));
     let own = Vec::from_iter(own.map(|one| one.name.clone()));
     if !own.contains(queue) {
-        return Err(invalid("extension", reason!(NotAnAgent, "is not an agent of this queue")));
+        return Err(invalid(
+            "extension",
+            reason!(NotAnAgent as not_a_member, "is not an agent of this queue"),
+        ));
     }
     let was_in = |name: &str| state.queues.is_logged_in(tenant, name, agent);
     if was_in(queue) == *is_logged_in {
@@ -145,7 +148,10 @@ fn set_outcome(
     let call = draft.or(state.queues.open_call(tenant, |one| one.id == id)).ok_or_else(closed)?;
     let codes = state.common.find::<Queue>(tenant, &call.queue).map(Queue::outcome_codes).unwrap_or_default();
     if !outcome.is_empty() && !codes.iter().any(|code| code == outcome) {
-        return Err(invalid("outcome", reason!(UnknownReference, "is not one of the queue's `outcomes`")));
+        return Err(invalid(
+            "outcome",
+            reason!(UnknownReference as not_found, "is not one of the queue's `outcomes`"),
+        ));
     }
     (call.outcome, call.note) = (outcome.to_owned(), note.to_owned());
     active.into_iter().for_each(|call| state.put_call(call));

@@ -73,7 +73,7 @@ impl Queues {
         if let Some(gone) = link.queues.iter().find(|name| common.find::<Queue>(tenant, name).is_none()) {
             return Err(invalid(
                 "queues",
-                reason!(UnknownReference, "names {}, which is no queue", excerpt(gone)),
+                reason!(UnknownReference as missing(name = excerpt(gone)), "names {name}, which is no queue"),
             ));
         }
         if self.displays_of(tenant).count() >= DISPLAYS_MAX as usize {
@@ -96,7 +96,7 @@ impl Queues {
         match every {
             Some(_) if user.role < UserRole::Supervisor || user.unconfirmed => {
                 let why = reason!(
-                    NotApplicable,
+                    NotApplicable as needs_supervisor,
                     "must be a supervisor or an administrator with a confirmed address"
                 );
                 return Err(invalid("user", why));

@@ -83,7 +83,7 @@ impl QueueDestination {
         if self.choices().count() > 1 {
             return Err(ValidationError::new(
                 field,
-                reason!(NotApplicable, "must name only one destination"),
+                reason!(NotApplicable as incompatible, "must name only one destination"),
             ));
         }
         if self.queue.as_deref() == Some(queue) {
@@ -136,14 +136,16 @@ impl Queue {
     pub(super) fn check_destinations(&self) -> Result<(), ValidationError> {
         self.destinations().try_for_each(|(field, to)| to.check(field, &self.name))?;
         let why = match self.exit_key.as_deref().map(str::as_bytes) {
-            None if self.exit.is_some() => reason!(Required, "is needed for `exit`"),
+            None if self.exit.is_some() => reason!(Required as exit_incomplete, "is needed for `exit`"),
             None => return Ok(()),
             Some(b"1") if self.calls_back => reason!(Duplicate, "must not be 1, which requests a callback"),
             Some([b'0'..=b'9' | b'*' | b'#']) if self.exit.is_some() || self.overflow.is_some() => {
                 return Ok(());
             }
-            Some([b'0'..=b'9' | b'*' | b'#']) => reason!(Required, "needs an `exit` or an `overflow`"),
-            Some(_) => reason!(BadFormat, "must be one digit, * or #"),
+            Some([b'0'..=b'9' | b'*' | b'#']) => {
+                reason!(Required as exit_incomplete, "needs an `exit` or an `overflow`")
+            }
+            Some(_) => reason!(BadFormat as not_a_key, "must be one digit, * or #"),
         };
         Err(ValidationError::new("exit_key", why))
     }

@@ -71,7 +71,7 @@ impl State {
         if !self.is_agent(tenant, number) {
             return Err(invalid(
                 "number",
-                reason!(NotAnAgent, "is not an agent of any queue", was = "serves no queue"),
+                reason!(NotAnAgent as not_a_member, "is not an agent of any queue", was = "serves no queue"),
             ));
         }
         if let Some(Absence::Paused(why)) = absence {

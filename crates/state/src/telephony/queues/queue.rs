@@ -385,7 +385,7 @@ impl Resource for Queue {
         }
         crate::calls::label::check(self.caller_name_prefix.as_deref(), self.alert_info.as_deref())?;
         if self.priority.is_some_and(|priority| priority > QueueStep::PRIORITY_MAX) {
-            let why = reason!(OutOfRange, "must be 0 to {}", QueueStep::PRIORITY_MAX);
+            let why = reason!(OutOfRange as out_of_range(least = 0, most = QueueStep::PRIORITY_MAX), "must be {least} to {most}");
             return Err(ValidationError::new("priority", why));
         }
         self.check_destinations()?;
@@ -393,11 +393,14 @@ impl Resource for Queue {
         if self.pause_after_misses > Some(MISSES_MAX) {
             return Err(ValidationError::new(
                 "pause_after_misses",
-                reason!(OutOfRange, "must be 0 to {MISSES_MAX}"),
+                reason!(OutOfRange as out_of_range(least = 0, most = MISSES_MAX), "must be {least} to {MISSES_MAX}"),
             ));
         }
         if self.agents.len() > AGENTS_MAX {
-            return Err(ValidationError::new("agents", reason!(BadList, "are more than {AGENTS_MAX}")));
+            return Err(ValidationError::new(
+                "agents",
+                reason!(BadList as at_most(most = AGENTS_MAX), "are more than {AGENTS_MAX}"),
+            ));
         }
         let is_twice = |(at, agent): (usize, &QueueAgent)| {
             self.agents.iter().take(at).any(|other| other.extension == agent.extension)
@@ -405,11 +408,11 @@ impl Resource for Queue {
         if let Some((_, agent)) = self.agents.iter().enumerate().find(|one| is_twice(*one)) {
             return Err(ValidationError::new(
                 "agents",
-                reason!(Duplicate, "must not contain {} twice", was = "name {} twice", agent.extension),
+                reason!(Duplicate as twice(name = agent.extension), "must not contain {name} twice", was = "name {name} twice"),
             ));
         }
         if self.music.name().is_empty() {
-            Err(ValidationError::new("music", reason!(Required, "is missing")))
+            Err(ValidationError::new("music", reason!(Required as required, "is missing")))
         } else {
             Ok(())
         }

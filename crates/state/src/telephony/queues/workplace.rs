@@ -59,23 +59,35 @@ impl Queue {
         };
         let rest = Queue::PLACEHOLDERS.iter().fold(url.to_owned(), |rest, known| rest.replace(known, ""));
         let (field, why) = if codes.len() > OUTCOMES_MAX {
-            ("outcomes", reason!(BadList, "has more than {OUTCOMES_MAX} entries"))
+            (
+                "outcomes",
+                reason!(BadList as at_most(most = OUTCOMES_MAX), "has more than {OUTCOMES_MAX} entries"),
+            )
         } else if !codes.iter().all(is_line) {
-            ("outcomes", reason!(BadFormat, "must each be one line of 1 to {OUTCOME_BYTES_MAX} bytes"))
+            (
+                "outcomes",
+                reason!(BadFormat as bad_line(least = 1, most = OUTCOME_BYTES_MAX), "must each be one line of {least} to {OUTCOME_BYTES_MAX} bytes"),
+            )
         } else if BTreeSet::from_iter(codes).len() < codes.len() {
             ("outcomes", reason!(Duplicate, "must not have an entry twice"))
         } else if rest.contains(['{', '}']) {
             (
                 "screen_pop",
-                reason!(BadFormat, "can have only the placeholders {}", Queue::PLACEHOLDERS.join(", ")),
+                reason!(BadFormat as not_among(choices = Queue::PLACEHOLDERS.join(", ")), "can have only the placeholders {choices}"),
             )
         } else if url.split(['/', '?', '#']).nth(2).is_some_and(|host| host.contains('{')) {
             (
                 "screen_pop",
-                reason!(BadUrl, "must not have a placeholder in its host, which a caller could then choose"),
+                reason!(
+                    BadUrl as placeholder_in_host,
+                    "must not have a placeholder in its host, which a caller could then choose"
+                ),
             )
         } else if self.thresholds.is_some_and(|all| all.service_level_percent > Some(100)) {
-            ("thresholds", reason!(OutOfRange, "must have a `service_level_percent` from 0 to 100"))
+            (
+                "thresholds",
+                reason!(OutOfRange as out_of_range(least = 0, most = 100), "must have a `service_level_percent` from {least} to {most}"),
+            )
         } else {
             return Ok(());
         };

@@ -44,14 +44,17 @@ impl State {
         let Some(status) = call.recording.as_ref().filter(|status| !status.legs.is_empty()) else {
             let why = match self.recording_quota(call.tenant) {
                 Some(_) => reason!(NotConnected, "is not connected", was = "does not talk"),
-                None => reason!(NotAllowed, "can't be recorded: its tenant has no `recording`"),
+                None => reason!(
+                    NotAllowed as feature_not_enabled,
+                    "can't be recorded: its tenant has no `recording`"
+                ),
             };
             return Err(invalid("call", why));
         };
         let own = by.and_then(|by| self.extension(call.tenant, by));
         if by.is_some() && own.is_none_or(|own| own.record == Some(RecordingMode::Never)) {
             emit_recording_event(step, &call, RecordingEventKind::Refused("not allowed".to_owned()));
-            return Err(invalid("by", reason!(NotAllowed, "may not record calls")));
+            return Err(invalid("by", reason!(NotAllowed as feature_not_enabled, "may not record calls")));
         }
         let on = on.unwrap_or(status.since.is_none());
         call.recording

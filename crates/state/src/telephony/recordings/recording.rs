@@ -76,7 +76,7 @@ impl Resource for Recording {
         if !(1..=NAME_MAX).contains(&self.id.len()) || !self.id.bytes().all(|b| b.is_ascii_alphanumeric()) {
             return Err(ValidationError::new(
                 "id",
-                reason!(BadName, "is not 1 to {NAME_MAX} letters and digits"),
+                reason!(BadName as bad_name(most = NAME_MAX), "is not 1 to {NAME_MAX} letters and digits"),
             ));
         }
         Ok(())

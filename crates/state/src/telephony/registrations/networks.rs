@@ -20,7 +20,7 @@ pub(crate) fn check(networks: Option<&[Network]>) -> Result<(), ValidationError>
     }
     Err(ValidationError::new(
         "allowed_networks",
-        reason!(BadList, "is not a list of up to {NETWORKS_MAX} networks"),
+        reason!(BadList as bad_networks(most = NETWORKS_MAX), "is not a list of up to {NETWORKS_MAX} networks"),
     ))
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::{Prompt, Span, reason};
+use tandem_callflow::{Message, Prompt, Span, message, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -194,24 +194,23 @@ impl RingGroup {
     }
 
     /// The warnings about a group that rings nobody, or whose overflow leads back to it.
-    pub(crate) fn warnings(&self, common: &Common, tenant: TenantId) -> Vec<String> {
+    pub(crate) fn warnings(&self, common: &Common, tenant: TenantId) -> Vec<Message> {
         let mut seen = BTreeSet::new();
         let later =
             std::iter::successors(self.next_group(common, tenant), |group| group.next_group(common, tenant));
         let is_loop =
             later.take_while(|group| seen.insert(group.name.clone())).any(|group| group.name == self.name);
         let faults = [
-            self.members.is_empty().then_some("has no members, so nobody rings"),
-            is_loop.then_some(
-                "overflow leads back to this group, so unanswered calls ring it once more and then end",
-            ),
+            self.members.is_empty().then(|| message!(empty_group, "has no members, so nobody rings")),
+            is_loop.then(|| {
+                message!(
+                    overflow_loop,
+                    "overflow leads back to this group, so unanswered calls ring it once more and then end"
+                )
+            }),
         ];
         let owner = common.tenant_name(tenant);
-        faults
-            .into_iter()
-            .flatten()
-            .map(|fault| format!("ring group {owner}/{}: {fault}", self.name))
-            .collect()
+        faults.into_iter().flatten().map(|fault| fault.about("ring group", &owner, &self.name)).collect()
     }
 
     fn next_group<'a>(&self, common: &'a Common, tenant: TenantId) -> Option<&'a RingGroup> {
@@ -224,15 +223,15 @@ impl RingGroup {
         let is_at_once = self.strategy == RingStrategy::AtOnce;
         let why = if !is_number(&member.to) || (member.is_external() && check_e164("to", &member.to).is_err())
         {
-            reason!(BadNumber, "{to:?} is neither an extension nor an E.164 number with '+'")
+            reason!(BadNumber as not_dialable(value = to), "{to:?} is neither an extension nor an E.164 number with '+'")
         } else if delay > Span(0) && !is_at_once {
-            reason!(NotApplicable, "{to}: `delay` applies only to the strategy `at_once`")
+            reason!(NotApplicable as incompatible(item = to), "{to}: `delay` applies only to the strategy `at_once`")
         } else if member.ring.is_some() && is_at_once {
-            reason!(NotApplicable, "{to}: `ring` applies only to the strategies `in_turn` and `rotating`")
+            reason!(NotApplicable as incompatible(item = to), "{to}: `ring` applies only to the strategies `in_turn` and `rotating`")
         } else if delay > Span::seconds(600) || self.timeout.is_some_and(|timeout| delay >= timeout) {
-            reason!(OutOfRange, "{to}: `delay` must be at most 10m, and shorter than `timeout`")
+            reason!(OutOfRange as delay_too_long(most = "10m", item = to), "{to}: `delay` must be at most {most}, and shorter than `timeout`")
         } else if member.ring.is_some_and(|ring| !is_within(ring, 600)) {
-            reason!(OutOfRange, "{to}: `ring` must be 1s to 10m")
+            reason!(OutOfRange as out_of_range(least = "1s", most = "10m", item = to), "{to}: `ring` must be {least} to {most}")
         } else {
             return Ok(());
         };
@@ -257,18 +256,30 @@ impl Resource for RingGroup {
         check_name("name", &self.name)?;
         crate::names::check(Some(&self.display_name))?;
         if !is_within(self.ring, 600) {
-            return invalid("ring", reason!(OutOfRange, "must be 1s to 10m"));
+            return invalid(
+                "ring",
+                reason!(OutOfRange as out_of_range(least = "1s", most = "10m"), "must be {least} to {most}"),
+            );
         }
         if self.timeout.is_some_and(|timeout| !is_within(timeout, 3_600)) {
-            return invalid("timeout", reason!(OutOfRange, "must be 1s to 1h"));
+            return invalid(
+                "timeout",
+                reason!(OutOfRange as out_of_range(least = "1s", most = "1h"), "must be {least} to {most}"),
+            );
         }
         if self.members.len() > MEMBERS_MAX {
-            return invalid("members", reason!(BadList, "are more than {MEMBERS_MAX}"));
+            return invalid(
+                "members",
+                reason!(BadList as at_most(most = MEMBERS_MAX), "are more than {MEMBERS_MAX}"),
+            );
         }
         self.members.iter().try_for_each(|member| self.check_member(member))?;
         let mut seen = BTreeSet::new();
         if let Some(twice) = self.members.iter().find(|member| !seen.insert(member.to.as_str())) {
-            return invalid("members", reason!(Duplicate, "must not contain {} twice", twice.to));
+            return invalid(
+                "members",
+                reason!(Duplicate as twice(name = twice.to), "must not contain {name} twice"),
+            );
         }
         match &self.overflow {
             Some(RingOverflow::Number(number)) => check_e164("overflow", number)?,

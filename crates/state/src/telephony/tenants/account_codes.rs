@@ -48,12 +48,18 @@ impl AccountCodes {
         let is_switched_off = table.is_some_and(|table| !table.by_name().contains_key("account_code"));
         let why = match self.allowed.iter().find(|code| !is_code(code)) {
             Some(code) => {
-                reason!(BadFormat, "cannot have {}: a code is 1 to {ACCOUNT_CODE_MAX} digits", excerpt(code))
+                reason!(
+                    BadFormat as digits_between(least = 1, most = ACCOUNT_CODE_MAX),
+                    "cannot have {}: a code is {least} to {ACCOUNT_CODE_MAX} digits",
+                    excerpt(code)
+                )
             }
-            None if self.allowed.len() > ALLOWED_MAX => reason!(BadList, "are more than {ALLOWED_MAX}"),
+            None if self.allowed.len() > ALLOWED_MAX => {
+                reason!(BadList as at_most(most = ALLOWED_MAX), "are more than {ALLOWED_MAX}")
+            }
             None if self.required && is_switched_off => {
                 reason!(
-                    NotApplicable,
+                    NotApplicable as account_codes_off,
                     "cannot be required while the feature code `account_code` is switched off"
                 )
             }

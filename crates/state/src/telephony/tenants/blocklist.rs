@@ -77,12 +77,16 @@ pub(super) fn check(entries: &[String]) -> Result<(), ValidationError> {
         None => entry.as_str() == ANONYMOUS || is_number(entry),
     };
     let why = match entries.iter().find(|entry| !is_valid(entry)) {
-        _ if entries.len() > ENTRIES_MAX => reason!(BadList, "has more than {ENTRIES_MAX} entries"),
-        Some(entry) => reason!(
-            BadNumber,
-            "cannot have {}: give a number, the beginning of numbers such as +44870*, or anonymous",
-            excerpt(entry)
-        ),
+        _ if entries.len() > ENTRIES_MAX => {
+            reason!(BadList as at_most(most = ENTRIES_MAX), "has more than {ENTRIES_MAX} entries")
+        }
+        Some(entry) => {
+            reason!(
+                BadNumber as expects(example = "+44870*"),
+                "cannot have {}: give a number, the beginning of numbers such as {example}, or anonymous",
+                excerpt(entry)
+            )
+        }
         None => return Ok(()),
     };
     Err(ValidationError::new("blocklist", why))

@@ -96,13 +96,19 @@ impl Brand {
     /// Validates the brand. The error names the brand's own field.
     pub fn check(&self) -> Result<(), ValidationError> {
         if !(1..=DISPLAY_NAME_MAX).contains(&self.name.len()) || self.name.chars().any(char::is_control) {
-            let why = reason!(BadFormat, "must have 1 to {DISPLAY_NAME_MAX} bytes and no control characters");
+            let why = reason!(
+                BadFormat as bad_line(least = 1, most = DISPLAY_NAME_MAX),
+                "must have {least} to {DISPLAY_NAME_MAX} bytes and no control characters"
+            );
             return Err(ValidationError::new("name", why));
         }
         if !self.color.as_deref().is_none_or(is_color) {
             return Err(ValidationError::new(
                 "color",
-                reason!(BadFormat, "must be # and six hexadecimal digits, such as #0b7285"),
+                reason!(
+                    BadFormat as expects(example = "#0b7285"),
+                    "must be # and six hexadecimal digits, such as {example}"
+                ),
             ));
         }
         let url = self.url.as_deref().unwrap_or_default();
@@ -111,7 +117,10 @@ impl Brand {
         if url.split_once("://").is_some_and(|(_, rest)| !is_plain(rest)) {
             return Err(ValidationError::new(
                 "url",
-                reason!(BadUrl, "must have only a host, as in https://my.example.com"),
+                reason!(
+                    BadUrl as expects(example = "https://my.example.com"),
+                    "must have only a host, as in {example}"
+                ),
             ));
         }
         self.mail_from.iter().try_for_each(|from| check_email("mail_from", from))?;
@@ -130,7 +139,10 @@ pub(crate) fn check_logo(url: &str) -> Result<(), Reason> {
     let (format, encoded) = parts
         .ok_or_else(|| reason!(BadFormat, "must be a data URL that starts like data:image/png;base64,"))?;
     if encoded.len() > LOGO_BYTES_MAX / 3 * 4 {
-        return Err(reason!(TooLong, "must be an image of at most {} KiB", LOGO_BYTES_MAX / 1024));
+        return Err(reason!(
+            TooLong as too_large(most = LOGO_BYTES_MAX / 1024, unit = "KiB"),
+            "must be an image of at most {most} {unit}"
+        ));
     }
     let image = STANDARD.decode(encoded).map_err(|_| reason!(BadFormat, "must be valid Base64"))?;
     let has_signature = match format {

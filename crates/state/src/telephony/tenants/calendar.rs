@@ -47,11 +47,7 @@ impl Calendar {
         {
             return Err(ValidationError::new(
                 "calendar",
-                reason!(
-                    BadList,
-                    "has an `except` that is not a list of up to 100 numbers",
-                    was = "has an `except` that is no list of up to 100 numbers"
-                ),
+                reason!(BadList as bad_numbers(most = 100), "has an `except` that is not a list of up to {most} numbers", was = "has an `except` that is no list of up to 100 numbers"),
             ));
         }
         self.auth.as_ref().map_or(Ok(()), Login::check)
@@ -63,14 +59,16 @@ impl Calendar {
         let why = match self.mailbox.is_empty() {
             true if is_url => return Ok(()),
             true => reason!(
-                BadUrl,
+                BadUrl as needs_url,
                 "has a `url` that is not an http:// or https:// URL",
                 was = "has a `url` that is no http:// or https:// address"
             ),
             false if self.url.is_empty() && self.auth.is_none() => {
                 return check_email("calendar", &self.mailbox);
             }
-            false => reason!(NotApplicable, "has a `mailbox`, so it takes no `url` and no `auth`"),
+            false => {
+                reason!(NotApplicable as incompatible, "has a `mailbox`, so it takes no `url` and no `auth`")
+            }
         };
         Err(ValidationError::new("calendar", why))
     }

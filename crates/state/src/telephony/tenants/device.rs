@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize};
-use tandem_callflow::reason;
+use tandem_callflow::{Message, message, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -169,13 +169,13 @@ impl Resource for Device {
         check_keys("function_keys", self.own_keys())?;
         let modules = self.modules();
         if modules.len() > usize::from(MODULES_MAX) || modules.iter().any(|name| name.len() > NAME_MAX) {
-            let why = reason!(BadList, "is not a list of up to {MODULES_MAX} modules");
+            let why = reason!(BadList as at_most(most = MODULES_MAX), "is not a list of up to {MODULES_MAX} modules");
             return Err(ValidationError::new("expansion_modules", why));
         }
         if !(16..=128).contains(&self.secret.0.len()) {
             return Err(ValidationError::new(
                 "secret",
-                reason!(BadFormat, "has fewer than 16 or more than 128 bytes"),
+                reason!(BadFormat as bad_line(least = 16, most = 128), "has fewer than {least} or more than {most} bytes"),
             ));
         }
         Ok(())
@@ -207,7 +207,10 @@ impl Resource for Device {
         {
             return Err(ValidationError::new(
                 "secret",
-                reason!(BadFormat, "must not contain a line break or another control character"),
+                reason!(
+                    BadFormat as control_character,
+                    "must not contain a line break or another control character"
+                ),
             ));
         }
         if self.secret.is_none() {
@@ -255,7 +258,7 @@ pub(crate) fn check_mac(mac: &str) -> Result<(), ValidationError> {
     if mac.len() != 12 || !mac.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) {
         return Err(ValidationError::new(
             "mac",
-            reason!(BadFormat, "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc"),
+            reason!(BadFormat as expects(example = "00:15:65:aa:bb:cc"), "is not 12 hexadecimal digits, such as {example}"),
         ));
     }
     Ok(())
@@ -270,7 +273,7 @@ pub(crate) fn check_vendor_and_model(vendor: &str, model: &str) -> Result<(), Va
         if !is_name(text) {
             return Err(ValidationError::new(
                 field,
-                reason!(BadName, "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+                reason!(BadName as bad_characters(most = NAME_MAX, characters = "a-z 0-9 -"), "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
             ));
         }
     }
@@ -306,12 +309,15 @@ impl Device {
     }
 
     /// The warnings about settings that the phone will not get.
-    pub(crate) fn warnings(&self, state: &State) -> Vec<String> {
-        let unlisted = "its model is not listed, so it gets the vendor's usual file, which may not fit";
+    pub(crate) fn warnings(&self, state: &State) -> Vec<Message> {
+        let unlisted = message!(
+            model_not_listed,
+            "its model is not listed, so it gets the vendor's usual file, which may not fit"
+        );
         let found = PhoneTransport::warning(self.transport, state);
         let found =
             found.into_iter().chain(KeyLayout::is_guessed(&self.vendor, &self.model).then_some(unlisted));
-        found.map(|text| format!("device {}: {text}", self.mac)).collect()
+        found.map(|one| one.about("device", "", &self.mac)).collect()
     }
 
     /// Whether the device is a mobile app, whose MAC address is made up.
@@ -354,7 +360,10 @@ impl Device {
 
     fn check_lines(&self) -> Result<(), ValidationError> {
         if self.further_lines().len() >= LINES_MAX {
-            return Err(ValidationError::new("lines", reason!(BadList, "makes more than {LINES_MAX} lines")));
+            return Err(ValidationError::new(
+                "lines",
+                reason!(BadList as at_most(most = LINES_MAX), "makes more than {LINES_MAX} lines"),
+            ));
         }
         let mut seen: BTreeSet<&String> = self.extension.iter().collect();
         match self.further_lines().iter().find(|number| !seen.insert(*number)) {
@@ -391,23 +400,30 @@ impl Device {
     fn check_hardware(&self) -> Result<(), ValidationError> {
         let KeyLayout { lines, is_dect, .. } = self.key_layout();
         if self.further_lines().len() >= lines {
-            let why = reason!(BadList, "needs more lines than the {lines} that this model has");
+            let why = reason!(BadList as at_most(most = lines), "needs more lines than the {lines} that this model has");
             return Err(ValidationError::new("lines", why));
         }
         let known = if is_dect { Vec::new() } else { modules_of(&self.vendor, &self.model) };
         let has_one_type = matches!(self.vendor.as_str(), "cisco" | "fanvil");
         if has_one_type && self.modules().iter().any(|name| Some(name) != self.modules().first()) {
-            let why = reason!(BadList, "has modules of several types, which this phone cannot combine");
+            let why = reason!(
+                BadList as unsupported_by_phone,
+                "has modules of several types, which this phone cannot combine"
+            );
             return Err(ValidationError::new("expansion_modules", why));
         }
         for module in self.modules() {
             let why = match known.iter().find(|(name, _)| *name == module.as_str()) {
                 Some((_, most)) if self.modules().len() <= *most => continue,
-                Some((_, most)) => reason!(BadList, "has more modules than the {most} that a phone takes"),
-                None if known.is_empty() => reason!(NotApplicable, "cannot be provisioned for this phone"),
+                Some((_, most)) => {
+                    reason!(BadList as at_most(most), "has more modules than the {most} that a phone takes")
+                }
+                None if known.is_empty() => {
+                    reason!(NotApplicable as unsupported_by_phone, "cannot be provisioned for this phone")
+                }
                 None => {
                     let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
-                    reason!(BadList, "has {:?}, which is not one of {}", excerpt(module), names.join(", "))
+                    reason!(BadList as not_among(choices = names.join(", ")), "has {:?}, which is not one of {choices}", excerpt(module))
                 }
             };
             return Err(ValidationError::new("expansion_modules", why));

@@ -348,17 +348,23 @@ impl Resource for Extension {
 
     fn check(&self) -> Result<(), ValidationError> {
         if !(1..=15).contains(&self.number.len()) || !self.number.bytes().all(|b| b.is_ascii_digit()) {
-            return Err(ValidationError::new("number", reason!(BadNumber, "is not 1 to 15 digits")));
+            return Err(ValidationError::new(
+                "number",
+                reason!(BadNumber as digits_between(least = 1, most = 15), "is not {least} to {most} digits"),
+            ));
         }
         crate::registrations::networks::check(self.allowed_networks.as_deref())?;
         if self.name.len() > DISPLAY_NAME_MAX {
             return Err(ValidationError::new(
                 "name",
-                reason!(TooLong, "is longer than {DISPLAY_NAME_MAX} bytes"),
+                reason!(TooLong as too_long(most = DISPLAY_NAME_MAX), "is longer than {DISPLAY_NAME_MAX} bytes"),
             ));
         }
         if self.name.chars().any(char::is_control) {
-            return Err(ValidationError::new("name", reason!(BadFormat, "has a control character")));
+            return Err(ValidationError::new(
+                "name",
+                reason!(BadFormat as control_character, "has a control character"),
+            ));
         }
         if !self.caller_id.is_empty() {
             check_e164("caller_id", &self.caller_id)?;
@@ -370,11 +376,7 @@ impl Resource for Extension {
         if self.refuses.len() > BLOCKLIST_MAX || !self.refuses.iter().all(is_caller) {
             return Err(ValidationError::new(
                 "refuses",
-                reason!(
-                    BadList,
-                    "is not a list of up to {BLOCKLIST_MAX} numbers, or `anonymous`",
-                    was = "is no list of up to {BLOCKLIST_MAX} numbers, or `anonymous`"
-                ),
+                reason!(BadList as bad_numbers(most = BLOCKLIST_MAX), "is not a list of up to {BLOCKLIST_MAX} numbers, or `anonymous`", was = "is no list of up to {BLOCKLIST_MAX} numbers, or `anonymous`"),
             ));
         }
         let is_key = |key: &str| (1..=2).contains(&key.len()) && key.bytes().all(|b| b.is_ascii_digit());
@@ -382,7 +384,7 @@ impl Resource for Extension {
             return Err(ValidationError::new(
                 "speed_dials",
                 reason!(
-                    BadList,
+                    BadList as bad_speed_key,
                     "must map codes of one or two digits to numbers",
                     was = "has something else than numbers by one or two digits"
                 ),
@@ -397,12 +399,15 @@ impl Resource for Extension {
         let pin = self.pin();
         let is_pin = (4..=12).contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit());
         if !pin.is_empty() && !is_pin {
-            return Err(ValidationError::new("pin", reason!(BadFormat, "is not 4 to 12 digits")));
+            return Err(ValidationError::new(
+                "pin",
+                reason!(BadFormat as digits_between(least = 4, most = 12), "is not {least} to {most} digits"),
+            ));
         }
         if self.asks_pin && pin.is_empty() {
             return Err(ValidationError::new(
                 "asks_pin",
-                reason!(Required, "requires a `pin`", was = "wants a `pin`"),
+                reason!(Required as needs_pin, "requires a `pin`", was = "wants a `pin`"),
             ));
         }
         self.call_barring.as_deref().map_or(Ok(()), crate::numbers::barring::check)?;

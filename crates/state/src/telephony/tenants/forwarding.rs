@@ -66,7 +66,7 @@ impl Forward {
                 return Err(ValidationError::new(
                     "forward",
                     reason!(
-                        BadNumber,
+                        BadNumber as needs_number,
                         "must forward to a number or to `voicemail`",
                         was = "leads to what is neither a number nor voicemail"
                     ),
@@ -83,7 +83,10 @@ impl Forward {
         if self.after.is_none_or(fits) {
             Ok(())
         } else {
-            Err(ValidationError::new("forward", reason!(OutOfRange, "has an `after` that is not 5s to 2m")))
+            Err(ValidationError::new(
+                "forward",
+                reason!(OutOfRange as out_of_range(least = "5s", most = "2m"), "has an `after` that is not {least} to {most}"),
+            ))
         }
     }
 }

@@ -37,7 +37,7 @@ impl<'a> Leaver<'a> {
         {
             return Err(ValidationError::new(
                 "successor",
-                reason!(UnknownReference, "must be another extension"),
+                reason!(UnknownReference as needs_successor, "must be another extension"),
             ));
         }
         self.edit(Self::in_number);
@@ -57,8 +57,10 @@ impl<'a> Leaver<'a> {
             own.hand_over(&mut mailbox.reception);
         });
         if self.lacks_successor {
-            let why =
-                reason!(Required, "is needed, because some calls or rights belong to this person alone");
+            let why = reason!(
+                Required as needs_successor,
+                "is needed, because some calls or rights belong to this person alone"
+            );
             return Err(ValidationError::new("successor", why));
         }
         let tenant = self.state.tenant_name(self.tenant);

@@ -69,16 +69,14 @@ impl OutboundRule {
         let (shown, digits) =
             (excerpt(&self.pattern), self.prepend.strip_prefix('+').unwrap_or(&self.prepend));
         if !pattern::is_valid(&self.pattern) {
-            return Some(reason!(
-                BadFormat,
-                "has {shown:?}, which is not a pattern such as 9NXXXXXX or 0[1-9]."
-            ));
+            return Some(
+                reason!(BadFormat as bad_value(value = shown, example = "9NXXXXXX"), "has {shown:?}, which is not a pattern such as {example} or 0[1-9]."),
+            );
         }
         if self.strip > REWRITTEN_MAX || !(digits.is_empty() || is_digits(digits, REWRITTEN_MAX.into())) {
-            return Some(reason!(
-                BadNumber,
-                "has {shown:?}, which can strip and prepend up to {REWRITTEN_MAX} digits"
-            ));
+            return Some(
+                reason!(BadNumber as digits_at_most(most = REWRITTEN_MAX), "has {shown:?}, which can strip and prepend up to {REWRITTEN_MAX} digits"),
+            );
         }
         let is_list = self.trunks.len() <= RULE_TRUNKS_MAX
             && self.trunks.iter().all(|name| check_name("trunks", name).is_ok());
@@ -109,17 +107,26 @@ impl Tenant {
     pub(super) fn check_dialling(&self) -> Result<(), ValidationError> {
         let refuse = |field: &'static str, why: Reason| Err(ValidationError::new(field, why));
         if self.outside_prefix.as_deref().is_some_and(|prefix| !is_digits(prefix, 4)) {
-            return refuse("outside_prefix", reason!(BadNumber, "is not 1 to 4 digits"));
+            return refuse(
+                "outside_prefix",
+                reason!(BadNumber as digits_between(least = 1, most = 4), "is not {least} to {most} digits"),
+            );
         }
         if self.local_dialing.as_deref().is_some_and(|local| !local.is_valid()) {
             let why = reason!(BadFormat, "needs an `area_code` of 1 to 6 digits, and `lengths` from 3 to 12");
             return refuse("local_dialing", why);
         }
         if self.local_dialing.is_some() && self.dial_rules.is_none() {
-            return refuse("local_dialing", reason!(Required, "needs `dial_rules` with the country code"));
+            return refuse(
+                "local_dialing",
+                reason!(Required as needs_dial_rules, "needs `dial_rules` with the country code"),
+            );
         }
         if self.rules().len() > RULES_MAX {
-            return refuse("outbound_rules", reason!(BadList, "are more than {RULES_MAX}"));
+            return refuse(
+                "outbound_rules",
+                reason!(BadList as at_most(most = RULES_MAX), "are more than {RULES_MAX}"),
+            );
         }
         if let Some(why) = self.rules().iter().find_map(OutboundRule::fault) {
             return refuse("outbound_rules", why);

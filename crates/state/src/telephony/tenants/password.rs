@@ -40,7 +40,7 @@ const COMMON: [&str; 28] = [
 /// Why a password is too weak for this extension number, or `None` if it is acceptable.
 pub(crate) fn weakness(password: &str, number: &str) -> Option<Reason> {
     if password.len() > BYTES_MAX {
-        return Some(reason!(TooLong, "is longer than 256 bytes"));
+        return Some(reason!(TooLong as too_long(most = 256), "is longer than {most} bytes"));
     }
     if password.chars().count() < CHARACTERS_MIN {
         return Some(reason!(WeakPassword, "has fewer than 10 characters"));

@@ -78,16 +78,14 @@ impl Pbx {
             one.is_wide() || networks.iter().filter(|other| one.overlaps(**other)).count() > 1
         };
         if networks.len() > NETWORKS_MAX || networks.iter().any(is_odd) {
-            let why = reason!(
-                BadNetwork,
-                "can have up to {NETWORKS_MAX} `networks` that do not overlap, none wider than /8 (IPv4) or /16 (IPv6)"
-            );
+            let why = reason!(BadNetwork as bad_pbx_networks(most = NETWORKS_MAX), "can have up to {NETWORKS_MAX} `networks` that do not overlap, none wider than /8 (IPv4) or \
+                 /16 (IPv6)");
             return Err(ValidationError::new("pbx", why));
         }
         if !self.address.is_empty() && self.static_address().is_none() {
             return Err(ValidationError::new(
                 "pbx",
-                reason!(BadHost, "has an address that is not like 203.0.113.7:5060"),
+                reason!(BadHost as expects(example = "203.0.113.7:5060"), "has an address that is not like {example}"),
             ));
         }
         if self.burst > 0 && self.channels.is_none() {
@@ -104,7 +102,7 @@ impl Pbx {
             true => Ok(()),
             false => Err(ValidationError::new(
                 "pbx",
-                reason!(BadNumber, "has a `when_down` that is not E.164: '+' and 1 to 15 digits"),
+                reason!(BadNumber as not_e164, "has a `when_down` that is not E.164: '+' and 1 to 15 digits"),
             )),
         }
     }

@@ -1,6 +1,7 @@
 //! The SIP transport that provisioning gives to phones.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::{Message, message};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -48,19 +49,24 @@ impl PhoneTransport {
     }
 
     /// The warning about a choice with which phones may not connect.
-    pub(crate) fn warning(choice: Option<Self>, state: &State) -> Option<&'static str> {
+    pub(crate) fn warning(choice: Option<Self>, state: &State) -> Option<Message> {
         let transport = choice?.transport()?;
         let serving = || full_nodes(state).filter(|node| node.sip_port(transport).is_some());
         if serving().next().is_none() {
             return Some(match transport {
-                Transport::Tls => "no node listens on this transport, so phones get no configuration",
-                _ => "no node listens on this transport, so phones get the nodes' first one",
+                Transport::Tls => message!(
+                    transport_not_served,
+                    "no node listens on this transport, so phones get no configuration"
+                ),
+                _ => message!(
+                    transport_unavailable,
+                    "no node listens on this transport, so phones get the nodes' first one"
+                ),
             });
         }
         let is_doubtful = transport == Transport::Tls && !serving().all(|node| is_trusted(state, node));
-        is_doubtful.then_some(
-            "the cluster has no certificate for each node's name, so phones connect only if they trust those in the \
-             nodes' files",
+        is_doubtful.then(|| message!(untrusted_certificates, "the cluster has no certificate for each node's name, so phones connect only if they trust those in the \
+             nodes' files"),
         )
     }
 }

@@ -69,18 +69,27 @@ impl Extension {
     pub(super) fn check_reach(&self) -> Result<(), ValidationError> {
         let except = self.forward_except.as_deref().unwrap_or_default();
         let (field, why) = if self.rings_mobile() && self.mobile.is_empty() {
-            ("ring_mobile", reason!(Required, "requires a `mobile`"))
+            ("ring_mobile", reason!(Required as needs_mobile, "requires a `mobile`"))
         } else if self.rings_mobile() && self.pbx.is_some() {
-            ("ring_mobile", reason!(NotApplicable, "is not for a PBX"))
+            ("ring_mobile", reason!(NotApplicable as incompatible, "is not for a PBX"))
         } else if self.mobile_hours.as_ref().is_some_and(|hours| hours.len() > HOURS_MAX) {
-            ("mobile_hours", reason!(BadList, "has more than {HOURS_MAX} periods"))
+            (
+                "mobile_hours",
+                reason!(BadList as at_most(most = HOURS_MAX), "has more than {HOURS_MAX} periods"),
+            )
         } else if except.len() > EXCEPTIONS_MAX {
-            ("forward_except", reason!(BadList, "has more than {EXCEPTIONS_MAX} entries"))
+            (
+                "forward_except",
+                reason!(BadList as at_most(most = EXCEPTIONS_MAX), "has more than {EXCEPTIONS_MAX} entries"),
+            )
         } else if let Some(wrong) = except.iter().find(|one| *one != INTERNAL && !is_number(one)) {
             let shown = excerpt(wrong);
             (
                 "forward_except",
-                reason!(BadNumber, "has {shown:?}; write a number without spaces, or `internal`"),
+                reason!(
+                    BadNumber as needs_number,
+                    "has {shown:?}; write a number without spaces, or `internal`"
+                ),
             )
         } else if let Some(Err(wrong)) = self.forward_internal.as_ref().map(|rules| rules.check(&self.number))
         {

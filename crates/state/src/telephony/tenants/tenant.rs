@@ -355,34 +355,26 @@ impl Resource for Tenant {
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(is_label) {
             return Err(ValidationError::new(
                 "name",
-                reason!(BadName, "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+                reason!(BadName as bad_characters(most = NAME_MAX, characters = "a-z 0-9 -"), "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
             ));
         }
         if self.domain.is_empty() {
             return Err(ValidationError::new(
                 "domain",
-                reason!(Required, "is missing: a new tenant needs one, such as acme.example"),
+                reason!(Required as expects(example = "acme.example"), "is missing: a new tenant needs one, such as {example}"),
             ));
         }
         if !is_host(&self.domain) {
             return Err(ValidationError::new(
                 "domain",
-                reason!(
-                    BadHost,
-                    "is not a lower-case host name, such as acme.example",
-                    was = "is no host name in lower case, such as acme.example"
-                ),
+                reason!(BadHost as expects(example = "acme.example"), "is not a lower-case host name, such as {example}", was = "is no host name in lower case, such as acme.example"),
             ));
         }
         let in_zone = |b: u8| b.is_ascii_alphanumeric() || b"_+-/".contains(&b);
         if !(1..=NAME_MAX).contains(&self.timezone.len()) || !self.timezone.bytes().all(in_zone) {
             return Err(ValidationError::new(
                 "timezone",
-                reason!(
-                    BadTimeZone,
-                    "is not an IANA time zone, such as Europe/London",
-                    was = "is no IANA name, such as Europe/London"
-                ),
+                reason!(BadTimeZone as expects(example = "Europe/London"), "is not an IANA time zone, such as {example}", was = "is no IANA name, such as Europe/London"),
             ));
         }
         self.main_number.as_ref().map_or(Ok(()), |did| crate::config::check_e164("main_number", did))?;
@@ -464,12 +456,7 @@ impl Resource for Tenant {
         if edge.is_time_zone(&self.timezone) {
             return Ok(());
         }
-        let why = reason!(
-            BadTimeZone,
-            "cannot be {}: give an IANA name such as Europe/London",
-            was = "no time zone {}: give an IANA name such as Europe/London",
-            excerpt(&self.timezone)
-        );
+        let why = reason!(BadTimeZone as expects(example = "Europe/London"), "cannot be {}: give an IANA name such as {example}", was = "no time zone {}: give an IANA name such as Europe/London", excerpt(&self.timezone));
         Err(ValidationError::new("timezone", why))
     }
 

@@ -205,10 +205,13 @@ impl Resource for User {
     fn check(&self) -> Result<(), ValidationError> {
         check_email("email", &self.email)?;
         if self.email.len() > NAME_MAX {
-            return Err(ValidationError::new("email", reason!(TooLong, "is longer than {NAME_MAX} bytes")));
+            return Err(ValidationError::new(
+                "email",
+                reason!(TooLong as too_long(most = NAME_MAX), "is longer than {NAME_MAX} bytes"),
+            ));
         }
         if self.name.len() > DISPLAY_NAME_MAX || self.name.chars().any(char::is_control) {
-            let why = reason!(TooLong, "is longer than {DISPLAY_NAME_MAX} bytes, or has a control character");
+            let why = reason!(TooLong as too_long(most = DISPLAY_NAME_MAX), "is longer than {DISPLAY_NAME_MAX} bytes, or has a control character");
             return Err(ValidationError::new("name", why));
         }
         if !(self.password_hash.is_none() || is_password_hash(&self.password_hash.0)) {
@@ -223,14 +226,15 @@ impl Resource for User {
         if !(self.totp.is_none() || (16..=128).contains(&self.totp.0.len()) && is_base32(&self.totp.0)) {
             return Err(ValidationError::new(
                 "totp",
-                reason!(BadFormat, "is not 16 to 128 characters of base 32"),
+                reason!(BadFormat as bad_line(least = 16, most = 128), "is not {least} to {most} characters of base 32"),
             ));
         }
         if self.recovery_codes.len() > RECOVERY_CODES {
             return Err(ValidationError::new("totp", reason!(TooMany, "has too many recovery codes")));
         }
         if self.language.as_ref().is_some_and(|code| Language::try_from(code.clone()).is_err()) {
-            let why = reason!(BadFormat, "is not an ISO 639-1 code, such as de");
+            let why =
+                reason!(BadFormat as expects(example = "de"), "is not an ISO 639-1 code, such as {example}");
             return Err(ValidationError::new("language", why));
         }
         if !self.queues.is_empty() && self.role != UserRole::Supervisor {
@@ -240,14 +244,18 @@ impl Resource for User {
             (UserRole::Reseller, None) => Err(ValidationError::new(
                 "tenant",
                 reason!(
-                    Required,
+                    Required as required,
                     "is required for a reseller: name the reseller's own tenant",
                     was = "is missing: which one is this reseller?"
                 ),
             )),
             (UserRole::Operator, None) if self.extension.is_some() => Err(ValidationError::new(
                 "tenant",
-                reason!(Required, "is required for this role", was = "is missing: whose is this extension?"),
+                reason!(
+                    Required as required,
+                    "is required for this role",
+                    was = "is missing: whose is this extension?"
+                ),
             )),
             (role, _) if role.is_limited_staff() && self.extension.is_some() => {
                 Err(ValidationError::new("extension", reason!(NotApplicable, "is not for the role {role}")))
@@ -342,13 +350,17 @@ impl Resource for User {
         let Some((tenant, _)) = state.tenant_by_name(name) else {
             return Err(ValidationError::new(
                 "tenant",
-                reason!(UnknownReference, "{name:?} does not exist", was = "{name:?} is not there"),
+                reason!(
+                    UnknownReference as missing(name),
+                    "{name:?} does not exist",
+                    was = "{name:?} is not there"
+                ),
             ));
         };
         match self.extension.as_deref().filter(|number| state.extension(tenant, number).is_none()) {
             Some(number) => Err(ValidationError::new(
                 "extension",
-                reason!(UnknownReference, "{number} does not exist", was = "{number} is not there"),
+                reason!(UnknownReference as missing(name = number), "{number} does not exist", was = "{number} is not there"),
             )),
             None => Ok(()),
         }

@@ -409,7 +409,7 @@ impl Resource for Trunk {
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(plain) {
             return Err(ValidationError::new(
                 "name",
-                reason!(BadName, "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+                reason!(BadName as bad_characters(most = NAME_MAX, characters = "a-z 0-9 -"), "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
             ));
         }
         self.check_teams()?;
@@ -420,7 +420,7 @@ impl Resource for Trunk {
         if self.backup_proxies.len() > BACKUP_PROXIES_MAX {
             return Err(ValidationError::new(
                 "backup_proxies",
-                reason!(BadList, "are more than {BACKUP_PROXIES_MAX}"),
+                reason!(BadList as at_most(most = BACKUP_PROXIES_MAX), "are more than {BACKUP_PROXIES_MAX}"),
             ));
         }
         self.backup_proxies.iter().try_for_each(|one| Proxy::parse("backup_proxies", one).map(drop))?;
@@ -444,7 +444,10 @@ impl Resource for Trunk {
         }
         let is_odd = |ping: &Span| !(Span::seconds(5)..=Span::seconds(3_600)).contains(ping);
         if self.options_ping.as_ref().is_some_and(is_odd) {
-            return Err(ValidationError::new("options_ping", reason!(OutOfRange, "is not 5s to 1h")));
+            return Err(ValidationError::new(
+                "options_ping",
+                reason!(OutOfRange as out_of_range(least = "5s", most = "1h"), "is not {least} to {most}"),
+            ));
         }
         self.check_options()?;
         self.check_dialect()?;
@@ -528,21 +531,13 @@ impl Trunk {
         if self.country.len() > 3 || !self.country.bytes().all(|b| b.is_ascii_digit()) {
             return Err(ValidationError::new(
                 "country",
-                reason!(
-                    BadCountry,
-                    "is not a country code of 1 to 3 digits, without '+'",
-                    was = "is no country code of 1 to 3 digits, without '+'"
-                ),
+                reason!(BadCountry as digits_between(least = 1, most = 3), "is not a country code of {least} to {most} digits, without '+'", was = "is no country code of 1 to 3 digits, without '+'"),
             ));
         }
         if self.codecs.len() > CODECS_MAX || !self.codecs.iter().all(|codec| is_token(codec)) {
             return Err(ValidationError::new(
                 "codecs",
-                reason!(
-                    BadList,
-                    "must be at most {CODECS_MAX} names such as PCMA",
-                    was = "are not up to {CODECS_MAX} names such as PCMA"
-                ),
+                reason!(BadList as expects(example = "PCMA"), "must be at most {CODECS_MAX} names such as {example}", was = "are not up to {CODECS_MAX} names such as PCMA"),
             ));
         }
         let is_own = |name: &str| OWN_HEADERS.iter().any(|own| own.eq_ignore_ascii_case(name));
@@ -571,7 +566,10 @@ impl Trunk {
             }
         }
         if self.headers.len() > HEADERS_MAX {
-            return Err(ValidationError::new("headers", reason!(BadList, "are more than {HEADERS_MAX}")));
+            return Err(ValidationError::new(
+                "headers",
+                reason!(BadList as at_most(most = HEADERS_MAX), "are more than {HEADERS_MAX}"),
+            ));
         }
         let is_dialled = |b: u8| b.is_ascii_digit() || b"+#*".contains(&b);
         if self

@@ -5,7 +5,7 @@ use tandem_state::billing::origin::CallOrigin;
 use tandem_state::config::{Rate, Tenant, Trunk};
 use tandem_state::numbers::barring;
 use tandem_state::numbers::dial_plan::ExternalNumber;
-use tandem_state::{Party, TenantId, WHOLE_TENANT};
+use tandem_state::{Party, TenantId, WHOLE_TENANT, message};
 
 use super::Steps;
 use crate::context::NodeContext;
@@ -22,9 +22,12 @@ pub(super) fn explain_outbound(
     external: &ExternalNumber<'_>,
 ) {
     steps.extend(external.rule.map(|rule| {
-        let trunks =
-            if rule.trunks.is_empty() { "least-cost routing".to_owned() } else { rule.trunks.join(", ") };
-        ("rule", format!("the outbound rule {} applies, and uses {trunks}", rule.pattern))
+        let (pattern, trunks) = (&rule.pattern, &rule.trunks);
+        let uses = if trunks.is_empty() { "least-cost routing".to_owned() } else { trunks.join(", ") };
+        (
+            "rule",
+            message!(outbound_rule(pattern, trunks), "the outbound rule {pattern} applies, and uses {uses}"),
+        )
     }));
     let classed = rating::classed_number(ctx.view, tenant, external);
     let call = rated_call(ctx, tenant, shown, &classed);
@@ -62,74 +65,99 @@ fn explain_rating(
     if number.starts_with("+1") {
         steps.push((
             "jurisdiction",
-            CallOrigin::of(&ctx.view.common, call.from, number).jurisdiction.to_string(),
+            CallOrigin::of(&ctx.view.common, call.from, number).jurisdiction.to_string().into(),
         ));
     }
     if let Some(rule) = barring::denial_for(ctx.view, tenant, from, number) {
-        steps.push(("extension", format!("the `call_barring` of {from} has the rule `{rule}`")));
+        steps.push((
+            "extension",
+            message!(
+                barred_by_rule(from, rule = rule.to_string()),
+                "the `call_barring` of {from} has the rule `{rule}`"
+            ),
+        ));
     }
     if !rating::may_call(ctx, tenant, from, call) {
-        steps
-            .push(("extension", format!("the `allow` setting of {from} does not include this number class")));
+        steps.push((
+            "extension",
+            message!(class_barred(from), "the `allow` setting of {from} does not include this number class"),
+        ));
     }
     let Some((config, terms)) = ctx.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
     else {
-        return steps.push(("price", "the tenant has no account, so its calls are not charged".to_owned()));
+        return steps.push((
+            "price",
+            message!(not_charged, "the tenant has no account, so its calls are not charged"),
+        ));
     };
     if let Some(block) = ctx.view.billing.fraud_block(tenant, from) {
         let why = block.why.as_text();
-        steps.push(("block", format!("outbound calls from {from} are blocked for suspected fraud: {why}")));
+        steps.push((
+            "block",
+            message!(fraud_block(from), "outbound calls from {from} are blocked for suspected fraud: {why}"),
+        ));
     }
     let price = rating::current_price(ctx, config, &terms.rate_deck, call).ok().flatten();
     let class = rating::class(config, price.as_ref(), number);
+    let name = class.to_string();
     let allowed = match terms.allow.contains(&class) {
         true if ctx.view.commerce.probation_bars(&ctx.view.common, tenant, class, number) => {
-            "not allowed during the account's probation"
+            message!(class_on_probation(name), "{name}: not allowed during the account's probation")
         }
-        true => "allowed",
-        false => "not allowed",
+        true => message!(class_allowed(name), "{name}: allowed"),
+        false => message!(class_denied(name), "{name}: not allowed"),
     };
-    steps.push(("class", format!("{class}: {allowed}")));
+    steps.push(("class", allowed));
     steps.push((
         "price",
         match price {
             Some(price) if price.rate.barred => {
-                format!("rate deck {} bars this number ({})", terms.rate_deck, describe(&price.rate))
-            }
-            Some(price) => {
-                let rate = &price.rate;
-                format!(
-                    "{} {} per minute, connection fee {}, minimum charge {}, increments {} (rate deck {}, {})",
-                    price.currency,
-                    rate.per_minute,
-                    rate.connect,
-                    rate.minimum,
-                    rate.increments,
+                message!(
+                    deck_bars,
+                    "rate deck {} bars this number ({})",
                     terms.rate_deck,
-                    describe(rate)
+                    describe(&price.rate)
                 )
             }
-            None => format!("rate deck {} has no rate for this number", terms.rate_deck),
+            Some(price) => {
+                let Rate { per_minute, connect, minimum, increments, prefix, name, .. } = &price.rate;
+                let currency = &price.currency;
+                message!(
+                    price(currency, per_minute, connect, minimum, increments, prefix, name),
+                    "{currency} {per_minute} per minute, connection fee {connect}, minimum charge {minimum}, \
+                     increments {increments} (rate deck {}, {})",
+                    terms.rate_deck,
+                    describe(&price.rate)
+                )
+            }
+            None => message!(deck_has_no_rate, "rate deck {} has no rate for this number", terms.rate_deck),
         },
     ));
     let free_s = ctx.view.billing.free_seconds_left(&ctx.view.common, tenant, class);
     if free_s > 0 {
-        steps.push(("free", format!("{free_s} s of the plan's free minutes remain and are used first")));
-    }
-    if let Some(by) = ctx.view.reseller(tenant) {
         steps.push((
-            "reseller",
-            format!(
-                "reseller {} is also charged, and has {} available",
-                config.reseller,
-                ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, by, WHOLE_TENANT)
+            "free",
+            message!(
+                free_seconds(seconds = free_s),
+                "{free_s} s of the plan's free minutes remain and are used first"
             ),
         ));
     }
+    if let Some(by) = ctx.view.reseller(tenant) {
+        let left = ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, by, WHOLE_TENANT);
+        let name = &config.reseller;
+        let found =
+            message!(reseller_charged(left), "reseller {name} is also charged, and has {left} available");
+        steps.push(("reseller", found));
+    }
     let left = ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, tenant, from);
     steps.push(match ctx.view.billing.spend_cap_left(&ctx.view.common, tenant) {
-        Some(cap) if cap <= left => ("cap", format!("{left} available, limited by the provider's spend cap")),
-        _ => ("credit", format!("{left} available, based on balance, credit and spend limits")),
+        Some(cap) if cap <= left => {
+            ("cap", message!(credit_capped(left), "{left} available, limited by the provider's spend cap"))
+        }
+        _ => {
+            ("credit", message!(credit(left), "{left} available, based on balance, credit and spend limits"))
+        }
     });
 }
 
@@ -143,7 +171,8 @@ pub(super) fn explain_trunks(
     let number = external.number.as_str();
     if let Some((owner, _)) = ctx.view.numbers.find_hosted_did(&ctx.view.common, number) {
         let name = ctx.view.tenant(owner).map_or("", |owner| owner.name.as_str());
-        return steps.push(("carrier", format!("none: this is an on-net call to a DID of tenant {name}")));
+        return steps
+            .push(("carrier", message!(on_net, "none: this is an on-net call to a DID of tenant {name}")));
     }
     let charge = rating::charge(ctx, tenant, from, call).ok().flatten();
     let presented = Party { number: call.from.to_owned(), name: String::new() };
@@ -152,11 +181,11 @@ pub(super) fn explain_trunks(
     let mut offers = trunks::candidates(ctx, tenant, external, caller, charge.as_ref());
     offers.sort_by_key(|offer| trunks::unavailable_reason(ctx, offer.trunk).is_some());
     for TrunkCandidate { trunk, cost, skip_reason, .. } in offers {
+        let name = &trunk.name;
+        let is_free = cost.is_none() && trunk.tenant.is_some();
         let cost = match cost {
             Some(cost) => explain_cost(ctx, config, trunk, call, cost),
-            None if trunk.tenant.is_some() => {
-                "is the tenant's own trunk, so a call on it is not charged".to_owned()
-            }
+            None if is_free => "is the tenant's own trunk, so a call on it is not charged".to_owned(),
             None => "has no known cost".to_owned(),
         };
         let demotion = ctx.view.trunks.demotion_of(&trunk.name, ctx.now.cluster).map(|demotion| demotion.why);
@@ -180,7 +209,11 @@ pub(super) fn explain_trunks(
                     }),
             },
         };
-        steps.push(("carrier", format!("{} {cost}{why}", trunk.name)));
+        let found = match is_free && why.is_empty() {
+            true => message!(own_trunk(name), "{name} {cost}"),
+            false => message!(trunk_candidate(name), "{name} {cost}{why}"),
+        };
+        steps.push(("carrier", found));
     }
 }
 

@@ -6,7 +6,7 @@ use tandem_callflow::{Progress, TurnRequest};
 use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::config::{Extension, Queue};
 use tandem_state::hours::Circumstances;
-use tandem_state::{CallDirection, Cause, Party, TenantId};
+use tandem_state::{CallDirection, Cause, Message, Party, TenantId, message};
 
 use super::{ANONYMOUS, Steps};
 use crate::call::{FlowPosition, ResolveRequest};
@@ -92,7 +92,7 @@ impl<'a> Walk<'a> {
                 self.offer(&left, payer, steps);
             }
             let text = self.dial(&position, payer, &line.dialled, &mut details).unwrap_or(line.text);
-            steps.push(("flow", format!("{}: {text}", line.step)));
+            steps.push(("flow", text.with("step", &line.step).between(&format!("{}: ", line.step), "")));
             steps.append(&mut details);
             queue = position.current_queue().is_some().then_some(position).or(queue);
         }
@@ -100,7 +100,7 @@ impl<'a> Walk<'a> {
         let (told, known) = (steps.len(), self.members.len());
         self.offer(&position, payer, steps);
         if self.members.iter().skip(known).all(|one| one.ring != Ring::Available) {
-            let texts = steps.iter_mut().take(told).map(|(_, text)| text);
+            let texts = steps.iter_mut().take(told).map(|(_, found)| &mut found.text);
             texts.for_each(|text| *text = text.replace(AGENT_ANSWERS, ", but no agent is available now"));
         }
     }
@@ -120,9 +120,14 @@ impl<'a> Walk<'a> {
         let always = |own: &Extension| Some(own.forward.as_ref()?.always.clone()).filter(|to| !to.is_empty());
         let for_caller = Approach::direct(&self.caller.number).with_its_forwards(view, tenant, own);
         let forward = always(own).filter(|_| always(&for_caller).is_none());
-        steps.extend(forward.map(|to| ("forward", format!("{number} does not forward this caller to {to}"))));
+        steps.extend(forward.map(|to| {
+            (
+                "forward",
+                message!(does_not_forward(number, to), "{number} does not forward this caller to {to}"),
+            )
+        }));
         if own.rings_mobile() && !own.rings_mobile_at(view.time, &config.timezone) {
-            steps.push(("target", format!("{} is skipped: it is outside its hours", own.mobile)));
+            steps.push(("target", skipped(&own.mobile, "outside_hours", "it is outside its hours")));
         }
     }
 
@@ -146,7 +151,7 @@ impl<'a> Walk<'a> {
         payer: &Party,
         to: &[String],
         steps: &mut Steps,
-    ) -> Option<String> {
+    ) -> Option<Message> {
         let found = self.resolve(position, payer, to);
         if let Some((destination, next)) = jump(position, &found) {
             self.enter(destination, next, payer, to.first()?, steps);
@@ -168,15 +173,13 @@ impl<'a> Walk<'a> {
         let (resolved, by) = (&found.resolved, found.resolved.forwarded_by.as_ref());
         let of_kind = |kind| resolved.decisions.iter().filter(move |one: &&Decision| one.kind == kind);
         let forwards = of_kind(DecisionKind::Forward).filter(|one| one.party != one.to);
-        steps.extend(
-            forwards.map(|one| ("forward", format!("{} forwards the call to {}", one.party, one.to))),
-        );
+        steps.extend(forwards.map(|one| ("forward", forwarding_text(&one.party, &one.to))));
         let number = &resolved.to.number;
         self.note_unused_rules(number, steps);
         let (own, mobile): (Vec<&Decision>, Vec<&Decision>) =
             of_kind(DecisionKind::Skipped).partition(|one| one.result != "refused");
         steps.extend(
-            mobile.iter().map(|one| ("target", format!("{} is skipped: a call to it is refused", one.party))),
+            mobile.iter().map(|one| ("target", skipped(&one.party, "refused", "a call to it is refused"))),
         );
         if !found.targets.is_empty() {
             self.note(number, ring, by);
@@ -205,11 +208,13 @@ impl<'a> Walk<'a> {
         let (ctx, to) = (self.ctx, &found.resolved.to);
         if let Some(own) = ctx.view.extension(self.tenant, &to.number).filter(|_| next.is_paid_by_callee()) {
             let onward = self.forwards_to(next, own);
-            steps.extend(
-                onward.map(|onward| ("forward", format!("{} forwards the call to {onward}", own.number))),
-            );
+            steps.extend(onward.map(|onward| ("forward", forwarding_text(&own.number, &onward))));
         } else if !number.contains(':') {
-            let text = format!("{number} routes to {}; explain a call to {number} for details", to.name);
+            let text = message!(
+                routes_to(number),
+                "{number} routes to {}; explain a call to {number} for details",
+                to.name
+            );
             steps.push(("target", text));
         }
         let payer =
@@ -231,8 +236,9 @@ impl<'a> Walk<'a> {
                 None => {
                     for found in self.resolve(position, payer, std::slice::from_ref(number)) {
                         let available = self.note_destination(&found, Ring::Available, steps);
-                        let step =
-                            available.map(|agent| ("target", format!("the agent {agent} is available")));
+                        let step = available.map(|agent| {
+                            ("target", message!(agent_available(agent), "the agent {agent} is available"))
+                        });
                         steps.extend(step.filter(|step| !steps.contains(step)));
                     }
                     continue;
@@ -260,11 +266,16 @@ fn failure(position: &FlowPosition, found: &[Destination]) -> Option<&'static st
     cause.filter(|_| !rings).map(|cause| position.outcome_of(cause))
 }
 
-fn skipped_text(number: &str, reason: &str, cause: Cause) -> String {
+fn skipped_text(number: &str, reason: &str, cause: Cause) -> Message {
     let why = match reason {
-        "caller" => return format!("{number} is the caller, so the group skips it"),
+        "caller" => {
+            return message!(skipped(number, reason), "{number} is the caller, so the group skips it");
+        }
         "refused" => {
-            return format!("a call to {number} is refused: {}", refusal::response_for(cause).metric);
+            return message!(
+                call_refused(number, cause = refusal::response_for(cause).metric),
+                "a call to {number} is refused: {cause}"
+            );
         }
         "dnd" => "it is on DND",
         "blocked" => "it blocks this caller",
@@ -275,5 +286,13 @@ fn skipped_text(number: &str, reason: &str, cause: Cause) -> String {
         "logged_out" => "it is logged out",
         _ => "it is busy",
     };
-    format!("{number} is skipped: {why}")
+    skipped(number, reason, why)
+}
+
+fn skipped(number: &str, reason: &str, why: &str) -> Message {
+    message!(skipped(number, reason), "{number} is skipped: {why}")
+}
+
+fn forwarding_text(from: &str, to: &str) -> Message {
+    message!(forwards(from, to), "{from} forwards the call to {to}")
 }

@@ -119,6 +119,7 @@ fn explain_shows_the_options_and_the_entry_that_blocks_a_caller() {
     fixture::apply(&mut state, 2_000, Command::Configure { changes: vec![ConfigChange::tenant(acme)] });
     let ctx = node.context(&state, 3_000);
     let steps = explain(&ctx, ACME, "101", "*67*651*01134960000*6347").steps;
+    let steps: Vec<(&str, String)> = steps.into_iter().map(|(step, found)| (step, found.text)).collect();
     assert!(steps.contains(&("caller_id", format!("{SALES}, withheld from the callee"))), "{steps:?}");
     assert!(steps.contains(&("account_code", "47".to_owned())), "{steps:?}");
     assert_eq!(

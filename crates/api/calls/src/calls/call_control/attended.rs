@@ -2,7 +2,7 @@
 
 use tandem_api_core::problem::Problem;
 use tandem_state::calls::{ControlAction, legacy};
-use tandem_state::{LegDirection, LegRecord};
+use tandem_state::{LegDirection, LegRecord, message};
 
 use super::order::ControlledCall;
 use crate::calls::find_controllable;
@@ -19,9 +19,11 @@ impl ControlledCall {
     ) -> Result<ControlAction, Problem> {
         let view = self.view();
         if legacy::predates_attended_orders(view) {
-            return Err(Problem::conflict(
-                "attended transfers are available once all nodes are upgraded and the cluster has raised its version",
-            ));
+            return Err(Problem::conflict(message!(
+                ask_provider,
+                "attended transfers are available once all nodes are upgraded and the cluster has raised \
+                 its version"
+            )));
         }
         let call =
             find_controllable(&self.session, self.tenant(), id).ok().filter(|call| call.id != self.call.id);
@@ -45,8 +47,9 @@ impl ControlledCall {
         };
         let mut legs = call.legs.iter().filter_map(|id| view.calls.legs().get(id)).filter(is_phone);
         let own = legs.find(|leg| leg.party.number == *number && takes_part(leg));
-        let own =
-            own.ok_or_else(|| Problem::invalid(FIELD, format!("extension {number} is not in that call")))?;
+        let own = own.ok_or_else(|| {
+            Problem::invalid(FIELD, message!(not_in_call, "extension {number} is not in that call"))
+        })?;
         let to = view.calls.peer_party(own).unwrap_or(&call.to).number.clone();
         Ok(ControlAction::AttendedTransfer { consultation: own.id, to, domain })
     }

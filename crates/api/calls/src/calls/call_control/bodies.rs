@@ -14,7 +14,7 @@ use tandem_state::calls::{
 };
 use tandem_state::config::{Callflow, CodeTable, Conference, Number, Queue, ResourceTable, RingGroup};
 use tandem_state::numbers::dial_plan::leads_out;
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, message};
 use utoipa::ToSchema;
 
 /// The most characters of a dialled number.
@@ -148,9 +148,10 @@ impl TransferBody {
             named::<Conference>(view, tenant, ("room", ROOM_TARGET), self.room.as_deref()),
             self.voicemail.as_deref().map(|number| match view.mailbox(tenant, number) {
                 Some(_) => Ok(format!("{VOICEMAIL_TARGET}{number}")),
-                None => {
-                    Err(Problem::invalid("voicemail", "the tenant has no such extension or shared mailbox"))
-                }
+                None => Err(Problem::invalid(
+                    "voicemail",
+                    message!(not_found, "the tenant has no such extension or shared mailbox"),
+                )),
             }),
         ];
         only_one(given, ONE_TARGET)
@@ -174,14 +175,19 @@ pub(super) fn dialled(view: &State, tenant: TenantId, field: &str, number: &str)
     let keys = number.strip_prefix('+').unwrap_or(number);
     let is_key = |key: char| key.is_ascii_digit() || key == '*' || key == '#';
     if !(1..=NUMBER_MAX).contains(&keys.len()) || !keys.chars().all(is_key) {
-        return Err(Problem::invalid(field, "give a number without spaces, such as 102 or +442079460000"));
+        return Err(Problem::invalid(
+            field,
+            message!(needs_number, "give a number without spaces, such as 102 or +442079460000"),
+        ));
     }
     if view.is_emergency(tenant, CodeTable::of(view, tenant).call_options(number).1) {
         return Err(Problem::invalid(field, "an emergency number can be dialled only from a phone"));
     }
     if !is_routable(view, tenant, number) {
-        let advice =
-            "is no extension or number of the tenant; give an outside number in full, such as +442079460000";
+        let advice = message!(
+            expects(example = "+442079460000"),
+            "is no extension or number of the tenant; give an outside number in full, such as {example}"
+        );
         return Err(Problem::refused_value(field, &reason!(BadNumber, "{advice}")));
     }
     Ok(number.to_owned())
@@ -204,7 +210,11 @@ pub(super) fn named<T: ResourceTable>(
     name: Option<&str>,
 ) -> Option<Result<String, Problem>> {
     let found = view.find::<T>(tenant, name?).map(|found| format!("{prefix}{}", found.key()));
-    Some(found.ok_or_else(|| Problem::invalid(field, format!("the tenant has no such {}", T::NOUN))))
+    Some(
+        found.ok_or_else(|| {
+            Problem::invalid(field, message!(not_found, "the tenant has no such {}", T::NOUN))
+        }),
+    )
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use tandem_media::codec::Coding;
 use tandem_media::plan::Codec;
 use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal, legacy};
 use tandem_state::config::CodeTable;
-use tandem_state::{Call, LegRecord, State, TenantId};
+use tandem_state::{Call, LegRecord, State, TenantId, message};
 use tokio::time::Instant;
 
 use crate::calls::find_controllable;
@@ -147,8 +147,10 @@ fn is_relayed(label: &str) -> bool {
 }
 
 pub(super) fn require_support(view: &State) -> Result<(), Problem> {
-    let advice =
-        "call control is available once all nodes are upgraded and the cluster has raised its version";
+    let advice = message!(
+        ask_provider,
+        "call control is available once all nodes are upgraded and the cluster has raised its version"
+    );
     if legacy::predates_call_control(view) { Err(Problem::conflict(advice)) } else { Ok(()) }
 }
 

@@ -19,7 +19,7 @@ use tandem_state::config::{
     Callflow, Conference, ConfigChange, Queue, ResourceEnv, RingGroup, ScheduledCall, ScheduledTarget,
     UserRole,
 };
-use tandem_state::{Command, InteractionId, State, TenantId};
+use tandem_state::{Command, InteractionId, State, TenantId, message};
 use utoipa::ToSchema;
 
 use super::bodies::{dialled, named, only_one};
@@ -74,7 +74,10 @@ pub(super) async fn originate(
     let (tenant, _) = session.tenant(&name)?;
     require_support(&session.view)?;
     if session.view.is_staged(tenant) {
-        return Err(Problem::conflict("the tenant is staged; an operator must activate it first"));
+        return Err(Problem::conflict(message!(
+            ask_provider,
+            "the tenant is staged; an operator must activate it first"
+        )));
     }
     let interaction = new_interaction(&session, tenant, key.as_ref())?;
     let scheduled = body.scheduled_call(&session, tenant, interaction)?;
@@ -125,11 +128,14 @@ impl OriginateBody {
         let calls = dialled(view, tenant, "from", &self.from)?;
         let by = self.by.clone().unwrap_or_else(|| calls.clone());
         if session.identity.role < UserRole::TenantAdmin && by != session.identity.extension {
-            return Err(Problem::forbidden("`by`, or `from` if `by` is omitted, must be your own extension"));
+            return Err(Problem::forbidden(message!(
+                only_own_extension,
+                "`by`, or `from` if `by` is omitted, must be your own extension"
+            )));
         }
         if view.extension(tenant, &by).is_none() {
             return Err(match self.by {
-                Some(_) => Problem::invalid("by", "the tenant has no such extension"),
+                Some(_) => Problem::invalid("by", message!(not_found, "the tenant has no such extension")),
                 None => Problem::refused_value(
                     "from",
                     &reason!(BadNumber, "is no extension, so name the extension that pays in `by`"),
@@ -138,8 +144,10 @@ impl OriginateBody {
         }
         if self.mobile && (by != calls || view.extension(tenant, &by).is_none_or(|own| own.mobile.is_empty()))
         {
-            let why =
-                reason!(Required, "needs the calling extension in `from`, and that needs a mobile number");
+            let why = reason!(
+                Required as needs_mobile,
+                "needs the calling extension in `from`, and that needs a mobile number"
+            );
             return Err(Problem::refused_value("mobile", &why));
         }
         let (id, to) = (format!("call-{interaction}"), self.destination(view, tenant)?);

@@ -1,9 +1,9 @@
 //! Selects the parties of a call that an action applies to.
 
 use tandem_api_core::problem::Problem;
-use tandem_state::LegRecord;
 use tandem_state::calls::{ControlAction, ControlRefusal};
 use tandem_state::config::Extension;
+use tandem_state::{LegRecord, message};
 
 use super::order::ControlledCall;
 
@@ -61,11 +61,15 @@ impl ControlledCall {
     }
 
     fn users_parties<'a>(&self, legs: &[&'a LegRecord], side: Side) -> Result<Vec<&'a LegRecord>, Problem> {
-        let own = self
-            .own_leg(legs)
-            .ok_or_else(|| Problem::forbidden("your extension is not connected in this call"))?;
+        let own = self.own_leg(legs).ok_or_else(|| {
+            Problem::forbidden(message!(not_in_call, "your extension is not connected in this call"))
+        })?;
         let parties = on_side(legs, own, side);
-        if parties.is_empty() { Err(Problem::conflict("the call has no other party")) } else { Ok(parties) }
+        if parties.is_empty() {
+            Err(Problem::conflict(message!(not_in_call, "the call has no other party")))
+        } else {
+            Ok(parties)
+        }
     }
 
     fn default_parties<'a>(&self, legs: &[&'a LegRecord], side: Side) -> Result<Vec<&'a LegRecord>, Problem> {
@@ -97,9 +101,10 @@ fn named<'a>(
         None if connected.iter().any(|leg| is_named(leg)) => {
             Err(Problem::forbidden(format!("you can apply this action only to {}", numbers(allowed))))
         }
-        None => {
-            Err(Problem::invalid("party", format!("no such party in the call; name {}", numbers(connected))))
-        }
+        None => Err(Problem::invalid(
+            "party",
+            message!(not_found, "no such party in the call; name {}", numbers(connected)),
+        )),
     }
 }
 

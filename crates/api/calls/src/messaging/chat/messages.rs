@@ -120,7 +120,7 @@ fn check_text(text: &str) -> Result<(), Problem> {
     if text.len() > max {
         return Err(Problem::refused_value(
             "text",
-            &reason!(TooLong, "is longer than {max} bytes; send it as several messages"),
+            &reason!(TooLong as too_long(most = max), "is longer than {max} bytes; send it as several messages"),
         ));
     }
     Ok(())

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
 use tandem_state::billing::rates::PriceChange;
 use tandem_state::config::{Rate, RateTable};
-use tandem_state::{State, TenantId};
+use tandem_state::{Message, State, TenantId};
 use utoipa::ToSchema;
 
 use crate::time::rfc3339;
@@ -39,6 +39,9 @@ pub struct RateImportView {
     /// Notes. Messages about omitted rows, rounded amounts and assumptions. Example: `["line 1 is left out"]`.
     #[serde(default)]
     pub notes: Vec<String>,
+    /// Note messages. `notes`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub note_messages: Vec<Message>,
     /// Later versions. One version for each later date at which rows of the file start or end.
     #[serde(default)]
     pub later: Vec<LaterVersionView>,

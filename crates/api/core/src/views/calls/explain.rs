@@ -1,6 +1,7 @@
 //! JSON types for routing explanations and call flow simulations.
 
 use serde::{Deserialize, Serialize};
+use tandem_state::Message;
 use utoipa::ToSchema;
 
 /// How Tandem would route and rate a call.
@@ -40,6 +41,16 @@ pub struct StepView {
     /// Result. A description of what the step found or did, for people to read.
     /// Example: `"domestic: allowed"`.
     pub found: String,
+    /// Message. `found` with its code and parameters.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub message: Message,
+}
+
+impl StepView {
+    pub fn new(step: String, message: Message) -> StepView {
+        StepView { step, found: message.text.clone(), message }
+    }
 }
 
 /// The result of a call flow simulation.

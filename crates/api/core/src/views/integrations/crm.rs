@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_integrations::crm::Record;
+use tandem_state::Message;
 use tandem_state::config::{Contact, CrmTemplate};
 use tandem_state::crm::CrmParameter;
 use utoipa::ToSchema;
@@ -130,4 +131,7 @@ pub struct ContactImport {
     pub contacts: Vec<Contact>,
     /// Notes. One message for each kind of omission. Example: `["contacts without a phone number are skipped: Bob"]`.
     pub notes: Vec<String>,
+    /// Note messages. `notes`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub note_messages: Vec<Message>,
 }

@@ -5,7 +5,7 @@ use tandem_state::config::{PostalAddress, Tenant};
 use tandem_state::emergency::street::StreetParts;
 use tandem_state::emergency::{EmergencyCall, numbers, setup};
 use tandem_state::numbers::caller_id;
-use tandem_state::{State, TenantId};
+use tandem_state::{Message, State, TenantId};
 use utoipa::ToSchema;
 
 use crate::time::rfc3339;
@@ -23,6 +23,9 @@ pub struct EmergencyView {
     pub default_location: Option<String>,
     /// Warnings. The faults of the settings. Example: `["tenant acme has no location for emergency calls"]`.
     pub warnings: Vec<String>,
+    /// Warning messages. `warnings`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warning_messages: Vec<Message>,
     /// Calls. The emergency calls of the last hour, the latest first.
     pub calls: Vec<EmergencyCallView>,
 }
@@ -65,12 +68,14 @@ impl EmergencyView {
         let all = numbers::of_tenant(view, config);
         let mut calls: Vec<&EmergencyCall> = view.emergency.calls().of_tenant(tenant).collect();
         calls.sort_by_key(|call| std::cmp::Reverse(call.at));
+        let warnings = setup::warnings(view, tenant);
         EmergencyView {
             numbers: all.filter(|number| view.is_emergency(tenant, number)).map(str::to_owned).collect(),
             main_number: config.main_number.clone(),
             presented_number: caller_id::main_number(view, tenant).map(str::to_owned),
             default_location: config.default_location.clone(),
-            warnings: setup::warnings(view, tenant),
+            warnings: Message::texts(&warnings),
+            warning_messages: warnings,
             calls: calls.into_iter().map(EmergencyCallView::from).collect(),
         }
     }

@@ -1,6 +1,7 @@
 //! JSON types for desk phone quality statistics, device imports and previews.
 
 use serde::{Deserialize, Serialize};
+use tandem_state::Message;
 use tandem_state::config::Device;
 use utoipa::ToSchema;
 
@@ -46,6 +47,9 @@ pub struct DeviceImportView {
     /// Notes. Messages about omitted rows, rounded amounts and assumptions. Example: `["line 1 is left out"]`.
     #[serde(default)]
     pub notes: Vec<String>,
+    /// Note messages. `notes`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub note_messages: Vec<Message>,
 }
 
 /// A device as an import creates or updates it.

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_sheets::carrier_cdrs::{Basis, Difference, Kind, Sums};
+use tandem_state::Message;
 use tandem_state::billing::money::Money;
 use utoipa::ToSchema;
 
@@ -34,6 +35,9 @@ pub struct ReconciliationView {
     pub columns: Vec<ImportColumnView>,
     /// Notes. Omitted rows and assumptions. Example: `["lines without a number and a time are left out: 912"]`.
     pub notes: Vec<String>,
+    /// Note messages. `notes`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub note_messages: Vec<Message>,
 }
 
 /// Both sides' sums for one destination, or for all.

@@ -1,6 +1,7 @@
 //! JSON types for adding people.
 
 use serde::{Deserialize, Serialize};
+use tandem_state::Message;
 use tandem_state::config::UserRole;
 use utoipa::ToSchema;
 
@@ -62,10 +63,16 @@ pub struct AddedPersonView {
     pub new_user: bool,
     /// Notes. Effects that are easy to overlook. Example: `["has no e-mail address, and gets no login"]`.
     pub notes: Vec<String>,
+    /// Note messages. `notes`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub note_messages: Vec<Message>,
     /// Mailed. A mail relay has accepted the welcome e-mail.
     pub mailed: bool,
     /// Mail error. Why the welcome e-mail was not sent, or `null`. Example: `"no mail relay is configured"`.
     pub mail_error: Option<String>,
+    /// Mail error message. `mail_error` with its code and parameters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mail_error_message: Option<Message>,
     /// Retrying. The welcome e-mail was not sent, and Tandem keeps trying while its link works.
     pub retrying: bool,
     /// Link. If the e-mail was not sent, the address at which the user chooses a password. Otherwise it is empty, as it
@@ -82,4 +89,19 @@ pub struct PeopleImportView {
     pub columns: Vec<ImportColumnView>,
     /// Notes. Messages about lines and sheets that were left out. Example: `[]`.
     pub notes: Vec<String>,
+    /// Note messages. `notes`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub note_messages: Vec<Message>,
+}
+
+impl AddedPersonView {
+    pub fn note(&mut self, message: Message) {
+        self.notes.push(message.text.clone());
+        self.note_messages.push(message);
+    }
+
+    pub fn set_mail_error(&mut self, error: Option<Message>) {
+        self.mail_error = error.as_ref().map(|error| error.text.clone());
+        self.mail_error_message = error;
+    }
 }

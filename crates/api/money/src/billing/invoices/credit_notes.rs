@@ -19,7 +19,7 @@ use tandem_state::bounds::ACTION_MAX;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::{Action, TenantAction};
 use tandem_state::config::Invoice;
-use tandem_state::{Command, Refusal, Reply, State};
+use tandem_state::{Command, Refusal, Reply, State, message};
 
 use super::{find, find_summary, print};
 use crate::billing::rerate::await_ledger;
@@ -133,9 +133,10 @@ fn check(view: &State, invoice: &Invoice, currency: &str, body: &CreditNoteBody)
     }
     match (body.lines.is_empty(), body.amount) {
         (false, Some(_)) => Err(Problem::invalid("amount", "give either amount or lines")),
-        (false, None) if legacy::predates_dates(view) => {
-            Err(Problem::conflict("a credit note can name lines once all nodes are upgraded"))
-        }
+        (false, None) if legacy::predates_dates(view) => Err(Problem::conflict(message!(
+            ask_provider,
+            "a credit note can name lines once all nodes are upgraded"
+        ))),
         _ => Ok(()),
     }
 }

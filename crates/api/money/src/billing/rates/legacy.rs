@@ -22,7 +22,7 @@ pub(super) fn fit_to_cluster(view: &State, sheet: &mut RateSheet) -> Result<(), 
         had_names |= rates.remove_names();
     }
     let note = "the names of the destinations are left out until all nodes are upgraded";
-    sheet.report.notes.extend(had_names.then(|| note.to_owned()));
+    sheet.report.notes.extend(had_names.then(|| note.into()));
     Ok(())
 }
 

@@ -30,7 +30,7 @@ use tandem_state::commerce::bank::{
     BankAction, BankCredit, BankTransfer, IMPORTED_MAX, KEPT_DAYS, NewTransfer, TransferPart,
     importable_dates,
 };
-use tandem_state::{ClusterTime, State, TenantId};
+use tandem_state::{ClusterTime, Message, State, TenantId};
 use utoipa::IntoParams;
 
 use super::invoice_number;
@@ -138,7 +138,7 @@ fn plan(
     now: ClusterTime,
 ) -> (BankImportView, Vec<NewTransfer>) {
     let bank::Statement { credits, debits, reversals, outgoing, pending, report } = statement;
-    let ((first, last), mut notes) = (importable_dates(now), report.notes);
+    let ((first, last), mut notes) = (importable_dates(now), Message::texts(&report.notes));
     let (credits, outside): (Vec<BankCredit>, Vec<BankCredit>) =
         credits.into_iter().partition(|one| (&first..=&last).contains(&&one.date));
     if let Some(example) = outside.first() {

@@ -13,7 +13,7 @@ use tandem_state::config::{
 };
 use tandem_state::names::fold;
 use tandem_state::tenants::legacy;
-use tandem_state::{Language, Principal, Refusal, Reply, State};
+use tandem_state::{Language, Principal, Refusal, Reply, State, message};
 
 use super::{has_user, link, numbers};
 
@@ -138,7 +138,10 @@ impl NewAccount<'_> {
             refusal => {
                 tracing::warn!(alert = "internal_error", page = self.page.name, %refusal,
                     "a sign-up was refused; check the sign-up page");
-                Problem::conflict("your account cannot be opened at the moment; please contact the provider")
+                Problem::conflict(message!(
+                    ask_provider,
+                    "your account cannot be opened at the moment; please contact the provider"
+                ))
             }
         }
     }

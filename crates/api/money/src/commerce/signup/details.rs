@@ -6,7 +6,7 @@ use tandem_billing::invoice::check_printable;
 use tandem_billing::texts::Locale;
 use tandem_state::bounds::{DISPLAY_NAME_MAX, NAME_MAX};
 use tandem_state::config::{PostalAddress, Resource, SignupPage, User, check_email, check_vat_id};
-use tandem_state::{Language, State};
+use tandem_state::{Language, State, message};
 
 use super::offer;
 
@@ -68,7 +68,10 @@ fn check_name(field: &str, name: &str) -> Result<(), Problem> {
     if name.is_empty() || name.len() > DISPLAY_NAME_MAX || name.chars().any(char::is_control) {
         return Err(Problem::invalid(
             field,
-            format!("{field} must be one line of 1 to {DISPLAY_NAME_MAX} bytes"),
+            message!(
+                bad_line(least = 1, most = DISPLAY_NAME_MAX),
+                "{field} must be one line of {least} to {DISPLAY_NAME_MAX} bytes"
+            ),
         ));
     }
     Ok(())
@@ -76,8 +79,10 @@ fn check_name(field: &str, name: &str) -> Result<(), Problem> {
 
 fn check_login(email: &str) -> Result<(), Problem> {
     if check_email("email", email).is_err() || email.len() > NAME_MAX {
-        let detail =
-            format!("enter an e-mail address of at most {NAME_MAX} characters, such as ann@example.com");
+        let detail = message!(
+            expects(example = "ann@example.com"),
+            "enter an e-mail address of at most {NAME_MAX} characters, such as {example}"
+        );
         return Err(Problem::invalid("email", detail));
     }
     Ok(())

@@ -11,9 +11,9 @@ use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, hand
 use tandem_api_core::signup_limits::Quota;
 use tandem_api_core::views::commerce::signup::SignupRequest;
 use tandem_api_core::views::numbers::inventory::AvailableNumbersView;
-use tandem_state::State;
 use tandem_state::commerce::{NumberState, SupplierOffer};
 use tandem_state::config::check_e164;
+use tandem_state::{State, message};
 
 use super::{admit, offer, page_at};
 use crate::numbers::inventory::available::{Buyer, NumberQuery};
@@ -55,7 +55,10 @@ fn about_number(problem: Problem) -> Problem {
 }
 
 pub(super) fn taken(number: &str) -> Problem {
-    about_number(Problem::conflict(format!("{number} is no longer available; choose another number")))
+    about_number(Problem::conflict(message!(
+        number_taken(number),
+        "{number} is no longer available; choose another number"
+    )))
 }
 
 /// Checks that a number, if there is one, can be ordered now. Returns its supplier's offer, unless it is in stock.

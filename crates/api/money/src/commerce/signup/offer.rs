@@ -8,7 +8,7 @@ use tandem_state::billing::{ChargeKind, Treatment};
 use tandem_state::bounds::truncate;
 use tandem_state::commerce::Price;
 use tandem_state::config::{Brand, Plan, SignupPage};
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, message};
 
 /// 100 units of a currency. The tax on them is the rate in percent.
 const HUNDRED: Money = Money(100_000_000);
@@ -125,7 +125,13 @@ fn number_price(view: &State, page: &SignupPage, number: &str) -> Result<Price, 
         return Ok(Price::default());
     }
     let not_sold = || {
-        Problem::invalid("number", format!("{} is not on sale; choose another number", truncate(number, 64)))
+        Problem::invalid(
+            "number",
+            message!(
+                not_on_sale(name = truncate(number, 64)),
+                "{name} is not on sale; choose another number"
+            ),
+        )
     };
     let product = view.number_product(&page.currency, number).ok_or_else(not_sold)?;
     Ok(view.retail_price(reseller(view, page), product))
@@ -137,7 +143,7 @@ fn plan_fees(view: &State, page: &SignupPage, name: &str) -> Result<Money, Probl
     if chosen.is_none() && !name.is_empty() {
         return Err(Problem::invalid(
             "plan",
-            format!("{} is not on sale; choose another plan", truncate(name, 64)),
+            message!(not_on_sale(name = truncate(name, 64)), "{name} is not on sale; choose another plan"),
         ));
     }
     let fixed = page.account.plans.iter().filter_map(|name| view.find::<Plan>(TenantId::PROVIDER, name));

@@ -10,7 +10,7 @@ use tandem_api_core::workers;
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::commerce::SupplierOffer;
 use tandem_state::config::{NumberSupplier, SupplierKind};
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, message};
 use tokio::time::timeout;
 
 /// The longest wait for a free slot, and then for a supplier's answer.
@@ -105,7 +105,10 @@ pub(super) async fn upload_for(
 ) -> Result<String, Problem> {
     let supplier = supplier_of(api, state, number).await?;
     if supplier.kind != SupplierKind::Telnyx {
-        return Err(Problem::conflict(format!("the order of {number} takes no files; ask your provider")));
+        return Err(Problem::conflict(message!(
+            ask_provider,
+            "the order of {number} takes no files; ask your provider"
+        )));
     }
     ask(api, supplier, api.suppliers.upload(supplier, name, bytes)).await.map_err(|_| unreachable(number))
 }
@@ -113,7 +116,9 @@ pub(super) async fn upload_for(
 async fn supplier_of<'a>(api: &Api, state: &'a State, number: &str) -> Result<&'a NumberSupplier, Problem> {
     let offer = offer_of(api, state, number).await?;
     let supplier = offer.and_then(|offer| state.find::<NumberSupplier>(TenantId::PROVIDER, &offer.supplier));
-    let taken = || Problem::conflict(format!("{number} is not available; choose another number"));
+    let taken = || {
+        Problem::conflict(message!(number_taken(number), "{number} is not available; choose another number"))
+    };
     supplier.ok_or_else(taken)
 }
 

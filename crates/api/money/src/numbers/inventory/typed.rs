@@ -3,7 +3,7 @@
 use tandem_api_core::problem::Problem;
 use tandem_state::bounds::PORT_NUMBERS_MAX;
 use tandem_state::config::DialRules;
-use tandem_state::{e164, without_national_prefix};
+use tandem_state::{e164, message, without_national_prefix};
 
 const DIGITS_MAX: usize = 15;
 
@@ -32,8 +32,9 @@ pub(crate) fn prefix(parameter: &str, typed: &str, rules: Option<&DialRules>) ->
         rules.filter(|_| !has_plus && !digits.is_empty()).and_then(|rules| with_country(&digits, rules));
     let prefix = format!("+{}", dialled.as_deref().unwrap_or(digits.strip_prefix("00").unwrap_or(&digits)));
     if prefix.starts_with("+0") || prefix.len() > DIGITS_MAX + 1 {
-        let why = format!(
-            "{parameter} must start with a country code, such as +44, and have up to {DIGITS_MAX} digits"
+        let why = message!(
+            expects(example = "+44"),
+            "{parameter} must start with a country code, such as {example}, and have up to {DIGITS_MAX} digits"
         );
         return Err(Problem::bad_parameter(parameter, why));
     }

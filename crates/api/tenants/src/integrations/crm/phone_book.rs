@@ -18,7 +18,7 @@ use tandem_sheets::ImportError;
 use tandem_sheets::contacts::{self, Merged};
 use tandem_state::config::Contact;
 use tandem_state::crm::CONTACTS_PER_TENANT_MAX;
-use tandem_state::{State, TenantId};
+use tandem_state::{Message, State, TenantId, message};
 use utoipa::{IntoParams, ToSchema};
 
 /// The largest workbook or archive. It is small, because a compressed file can expand a thousandfold.
@@ -103,7 +103,10 @@ pub(super) async fn import(
     session.view = api.consistent_view().await?;
     let (tenant, _) = session.tenant(&name)?;
     if bytes.starts_with(b"PK") && bytes.len() > COMPRESSED_BYTES_MAX {
-        return Err(Problem::too_large("a workbook can have at most 256 KiB; save it as CSV"));
+        return Err(Problem::too_large(message!(
+            too_large(most = 256, unit = "KiB"),
+            "a workbook can have at most {most} {unit}; save it as CSV"
+        )));
     }
     import_all(&api, session, key, (name.as_str(), options.dry_run), move |view: &State| {
         plan(view, tenant, &bytes)
@@ -129,5 +132,16 @@ fn plan(view: &State, tenant: TenantId, bytes: &[u8]) -> Result<(Vec<Contact>, C
     let changed = [added, updated].concat();
     let [added, updated, unchanged, skipped] = counts.map(|count| u32::try_from(count).unwrap_or(u32::MAX));
     let contacts = changed.iter().take(CONTACTS_SHOWN_MAX).cloned().collect();
-    Ok((changed, ContactImport { added, updated, unchanged, skipped, contacts, notes: list.notes }))
+    Ok((
+        changed,
+        ContactImport {
+            added,
+            updated,
+            unchanged,
+            skipped,
+            contacts,
+            notes: Message::texts(&list.notes),
+            note_messages: list.notes,
+        },
+    ))
 }

@@ -15,7 +15,7 @@ use tandem_integrations::webhook::{self, Message};
 use tandem_state::config::Webhook;
 use tandem_state::cursors::Backlog;
 use tandem_state::webhook::{WebhookAction, WebhookChange};
-use tandem_state::{Counterpart, EventId, IntegrationAction};
+use tandem_state::{Counterpart, EventId, IntegrationAction, message};
 use utoipa::ToSchema;
 
 const TEST_EVENT: &str = "webhook.test";
@@ -99,7 +99,12 @@ pub(super) async fn skip(
 }
 
 pub(super) fn event_id(text: &str) -> Result<EventId, Problem> {
-    text.parse().map_err(|_| Problem::invalid("event", "expected an event ID such as 120.0"))
+    text.parse().map_err(|_| {
+        Problem::invalid(
+            "event",
+            message!(expects(example = "120.0"), "expected an event ID such as {example}"),
+        )
+    })
 }
 
 pub(super) async fn change(

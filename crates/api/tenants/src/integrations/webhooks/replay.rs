@@ -11,7 +11,7 @@ use tandem_api_core::workers::blocking;
 use tandem_cluster::archive::{Archive, ArchiveError, EventsRead};
 use tandem_state::config::Webhook;
 use tandem_state::webhook::WebhookChange;
-use tandem_state::{ClusterTime, Event, EventId, TenantId};
+use tandem_state::{ClusterTime, Event, EventId, TenantId, message};
 use utoipa::ToSchema;
 
 use super::deliveries::{change, event_id};
@@ -64,8 +64,12 @@ async fn one_event(
 
 async fn all_since(api: &Api, since: &str, position: u64) -> Result<WebhookChange, Problem> {
     let since = parse_rfc3339(since).filter(|since| *since <= api.cluster.view().time.plus_ms(60_000));
-    let since = since
-        .ok_or_else(|| Problem::invalid("since", "expected a past time such as 2026-12-24T10:00:00Z"))?;
+    let since = since.ok_or_else(|| {
+        Problem::invalid(
+            "since",
+            message!(expects(example = "2026-12-24T10:00:00Z"), "expected a past time such as {example}"),
+        )
+    })?;
     let archive = api.cluster.archive();
     let range = blocking(move || {
         let first = start_of(&archive, since, position)?;

@@ -12,6 +12,7 @@ use tandem_api_core::session::Session;
 use tandem_api_core::token::owner_name;
 use tandem_api_core::views::integrations::webhook::WebhookSecretView;
 use tandem_state::config::Webhook;
+use tandem_state::message;
 use utoipa::ToSchema;
 
 const OVERLAP_DEFAULT_S: u32 = 86_400;
@@ -50,7 +51,7 @@ pub(super) async fn rotate(
     if overlap_s > OVERLAP_MAX_S {
         return Err(Problem::invalid(
             "overlap_s",
-            format!("the overlap is at most {OVERLAP_MAX_S} s, or 30 days"),
+            message!(at_most(most = OVERLAP_MAX_S), "the overlap is at most {OVERLAP_MAX_S} s, or 30 days"),
         ));
     }
     let rotate = |session: &Session| -> Result<Webhook, Problem> {

@@ -7,7 +7,7 @@ use tandem_api_core::views::tenants::people::{AddedPersonView, NewPerson};
 use tandem_state::bounds::{DISPLAY_NAME_MAX, truncate};
 use tandem_state::config::{ConfigChange, Queue, QueueAgent, RingGroup, RingGroupMember};
 use tandem_state::names::fold;
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, message};
 
 /// The groups and queues that have gained a member, by name.
 #[derive(Debug, Default)]
@@ -24,7 +24,7 @@ impl Memberships {
         person: &NewPerson,
         added: &mut AddedPersonView,
     ) {
-        let (number, notes) = (&added.extension, &mut added.notes);
+        let number = &added.extension.clone();
         let is_named =
             |names: [&str; 2], written: &str| !written.is_empty() && names.map(fold).contains(&fold(written));
         for written in &person.groups {
@@ -32,32 +32,32 @@ impl Memberships {
                 .all_of::<RingGroup>(tenant)
                 .find(|one| is_named([&one.name, &one.display_name], written))
             else {
-                notes.push(format!(
-                    "does not join {}, which is no ring group",
-                    truncate(written, DISPLAY_NAME_MAX)
+                added.note(message!(
+                    not_joined(name = truncate(written, DISPLAY_NAME_MAX)),
+                    "does not join {name}, which is no ring group"
                 ));
                 continue;
             };
             let group = self.groups.entry(stored.name.clone()).or_insert_with(|| stored.clone());
             if group.members.iter().all(|member| member.to != *number) {
                 group.members.push(RingGroupMember { to: number.clone(), ..RingGroupMember::default() });
-                notes.push(format!("joins the ring group {written}"));
+                added.note(message!(joins(name = written), "joins the ring group {written}"));
             }
         }
         for written in &person.queues {
             let Some(stored) =
                 view.all_of::<Queue>(tenant).find(|one| is_named([&one.name, one.label()], written))
             else {
-                notes.push(format!(
-                    "does not join {}, which is no queue",
-                    truncate(written, DISPLAY_NAME_MAX)
+                added.note(message!(
+                    not_joined(name = truncate(written, DISPLAY_NAME_MAX)),
+                    "does not join {name}, which is no queue"
                 ));
                 continue;
             };
             let queue = self.queues.entry(stored.name.clone()).or_insert_with(|| stored.clone());
             if !queue.has_agent(number) {
                 queue.agents.push(QueueAgent { extension: number.clone(), ..QueueAgent::default() });
-                notes.push(format!("joins the queue {written}"));
+                added.note(message!(joins(name = written), "joins the queue {written}"));
             }
         }
     }

@@ -1,7 +1,6 @@
 //! Turns people into changes of the configuration, and finds every fault of each person.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use tandem_api_core::config_edge::HostEnv;
 use tandem_api_core::guards;
@@ -16,7 +15,7 @@ use tandem_state::config::{
     ResourceEnv, SharedMailbox, Tenant, User, VOICEMAIL, ValidationError, check_email,
 };
 use tandem_state::names::fold;
-use tandem_state::{Refusal, TenantId, e164};
+use tandem_state::{Message, Refusal, TenantId, e164, message};
 
 use super::memberships::Memberships;
 
@@ -29,11 +28,11 @@ pub(super) struct Fault {
     pub(super) field: &'static str,
     value: String,
     /// Continues a sentence that starts with the field and the value.
-    why: String,
+    why: Message,
 }
 
 impl Fault {
-    fn new(field: &'static str, value: &str, why: impl Into<String>) -> Fault {
+    fn new(field: &'static str, value: &str, why: impl Into<Message>) -> Fault {
         Fault { field, value: truncate(value, QUOTED_BYTES_MAX).to_owned(), why: why.into() }
     }
 }
@@ -44,18 +43,18 @@ impl From<ValidationError> for Fault {
     }
 }
 
-impl fmt::Display for Fault {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Fault {
+    /// The whole sentence.
+    pub(super) fn message(&self) -> Message {
         let noun = match self.field {
             "email" => "e-mail address",
             "mac" => "MAC address",
             "did" => "DID",
             other => other,
         };
-        match self.value.as_str() {
-            "" => write!(out, "the {noun} {}", self.why),
-            value => write!(out, "the {noun} {value:?} {}", self.why),
-        }
+        let value = if self.value.is_empty() { String::new() } else { format!("{:?} ", self.value) };
+        let why = self.why.clone().with("setting", &self.field).with("cell", &self.value);
+        why.between(&format!("the {noun} {value}"), "")
     }
 }
 
@@ -124,19 +123,22 @@ impl<'a> Planner<'a> {
     fn take(&mut self, field: &'static str, value: &str) -> Result<(), Fault> {
         match self.taken.insert((field, value.to_owned())) {
             true => Ok(()),
-            false => Err(Fault::new(field, value, "is also in an earlier row")),
+            false => Err(Fault::new(field, value, message!(repeated_row, "is also in an earlier row"))),
         }
     }
 
     /// Tries a change that refers to nothing else of the plan.
     fn check(&self, field: &'static str, value: &str, change: &ConfigChange) -> Result<(), Fault> {
-        let refused = |problem: Problem| Fault::new(field, value, format!("is refused: {}", problem.detail));
+        let refused =
+            |problem: Problem| Fault::new(field, value, problem.message().between("is refused: ", ""));
         if !self.session.is_operator() {
             guards::check_change(self.session, change).map_err(refused)?;
         }
         self.session.view.check_changes(std::iter::once(change)).map_err(|refusal| match refusal {
             // The refusal names the other tenant.
-            Refusal::Taken { .. } | Refusal::Exists(_) => Fault::new(field, value, "is already in use"),
+            Refusal::Taken { .. } | Refusal::Exists(_) => {
+                Fault::new(field, value, message!(taken, "is already in use"))
+            }
             Refusal::Invalid { why, .. } => Fault::new(field, value, render(&why)),
             other => refused(other.into()),
         })
@@ -149,7 +151,9 @@ impl<'a> Planner<'a> {
         let (session, wanted): (&'a Session, String) = (self.session, fold(written));
         let mut all = session.view.all_of::<Location>(self.id);
         let found = all.find(|one| fold(&one.name) == wanted || fold(one.label()) == wanted);
-        found.map(Some).ok_or_else(|| Fault::new("location", written, "does not exist; add it first"))
+        found.map(Some).ok_or_else(|| {
+            Fault::new("location", written, message!(not_found, "does not exist; add it first"))
+        })
     }
 
     fn extension(
@@ -160,18 +164,26 @@ impl<'a> Planner<'a> {
     ) -> Result<(), Fault> {
         let (session, number) = (self.session, added.extension.clone());
         if number.is_empty() {
-            return Err(Fault::new("extension", "", "is missing"));
+            return Err(Fault::new("extension", "", message!(required, "is missing")));
         }
         self.take("extension", &number)?;
         if tandem_state::emergency::numbers::is_reserved(&session.view, self.id, &number) {
-            return Err(Fault::new("extension", &number, "is an emergency number"));
+            return Err(Fault::new(
+                "extension",
+                &number,
+                message!(emergency_number, "is an emergency number"),
+            ));
         }
         if session.view.find::<SharedMailbox>(self.id, &number).is_some() {
-            return Err(Fault::new("extension", &number, "is the number of a shared mailbox"));
+            return Err(Fault::new(
+                "extension",
+                &number,
+                message!(is_shared_mailbox, "is the number of a shared mailbox"),
+            ));
         }
         let former = session.view.extension(self.id, &number);
         if let Some(owner) = former.and_then(|former| self.other_owner(former, added)) {
-            return Err(Fault::new("extension", &number, format!("belongs to {owner}")));
+            return Err(Fault::new("extension", &number, message!(belongs_to(owner), "belongs to {owner}")));
         }
         added.new_extension = former.is_none();
         let mut extension = former.cloned().unwrap_or_else(|| new_extension(&number));
@@ -192,7 +204,8 @@ impl<'a> Planner<'a> {
             };
             match number.filter(|number| self.check("mobile", mobile, &with(number)).is_ok()) {
                 Some(number) => extension.mobile = number,
-                None => added.notes.push("has a mobile number that is not valid, and gets none".to_owned()),
+                None => added
+                    .note(message!(mobile_left_out, "has a mobile number that is not valid, and gets none")),
             }
         }
         if let Some(location) = location {
@@ -222,16 +235,21 @@ impl<'a> Planner<'a> {
     fn user(&mut self, added: &mut AddedPersonView, person: &NewPerson) -> Result<(), Fault> {
         let (session, email) = (self.session, added.email.clone());
         if email.is_empty() {
-            added.notes.push("has no e-mail address, and gets no login".to_owned());
+            added.note(message!(no_login, "has no e-mail address, and gets no login"));
             return Ok(());
         }
-        check_email("email", &email).map_err(|_| Fault::new("email", &email, "is not valid"))?;
+        check_email("email", &email)
+            .map_err(|_| Fault::new("email", &email, message!(invalid, "is not valid")))?;
         self.take("email", &email)?;
         let former = session.view.find::<User>(self.id, &email);
         if let Some(other) =
             former.and_then(|user| user.extension.as_ref()).filter(|own| **own != added.extension)
         {
-            return Err(Fault::new("email", &email, format!("belongs to the user of extension {other}")));
+            return Err(Fault::new(
+                "email",
+                &email,
+                message!(belongs_to(owner = other), "belongs to the user of extension {other}"),
+            ));
         }
         added.new_user = former.is_none();
         let user = former.cloned().map_or_else(|| self.new_user(&email, person), Ok)?;
@@ -255,25 +273,43 @@ impl<'a> Planner<'a> {
         let (vendor, model) = people::vendor_and_model(&person.vendor, &person.model);
         if written.is_empty() {
             if !model.is_empty() {
-                added.notes.push("has a model but no MAC address, and gets no desk phone".to_owned());
+                added.note(message!(no_desk_phone, "has a model but no MAC address, and gets no desk phone"));
             }
             return Ok(());
         }
-        let malformed =
-            || Fault::new("mac", written, "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc");
+        let malformed = || {
+            Fault::new(
+                "mac",
+                written,
+                message!(
+                    expects(example = "00:15:65:aa:bb:cc"),
+                    "is not 12 hexadecimal digits, such as {example}"
+                ),
+            )
+        };
         let mac = phones::mac(written).ok_or_else(malformed)?;
         self.take("mac", &mac)?;
         let former = session.view.find::<Device>(self.id, &mac);
         if let Some(other) =
             former.and_then(|one| one.extension.as_ref()).filter(|own| **own != added.extension)
         {
-            return Err(Fault::new("mac", written, format!("belongs to the phone of extension {other}")));
+            return Err(Fault::new(
+                "mac",
+                written,
+                message!(belongs_to(owner = other), "belongs to the phone of extension {other}"),
+            ));
         }
         let mut device = match former {
             Some(former) => former.clone(),
-            None if model.is_empty() => return Err(Fault::new("model", "", "is missing")),
+            None if model.is_empty() => {
+                return Err(Fault::new("model", "", message!(required, "is missing")));
+            }
             None if vendor.is_empty() => {
-                return Err(Fault::new("model", &person.model, "needs its vendor, as in \"Yealink T54W\""));
+                return Err(Fault::new(
+                    "model",
+                    &person.model,
+                    message!(expects(example = "Yealink T54W"), "needs its vendor, as in {example:?}"),
+                ));
             }
             None => Device { mac: mac.clone(), vendor, model, ..Device::default() },
         };
@@ -293,12 +329,17 @@ impl<'a> Planner<'a> {
         let found = did_forms(self.tenant, written)
             .into_iter()
             .find_map(|did| session.view.find::<Number>(self.id, &did));
-        let former = found.ok_or_else(|| Fault::new("did", written, "is not one of the tenant's numbers"))?;
+        let former = found.ok_or_else(|| {
+            Fault::new("did", written, message!(not_own_number, "is not one of the tenant's numbers"))
+        })?;
         self.take("did", &former.number)?;
         let to = NumberTarget::Extension(added.extension.clone());
         if former.to != to {
             let target = crate::search::target_label(&session.view, self.id, &former.to);
-            added.notes.push(format!("gets the calls to {} in place of {target}", former.number));
+            added.note(message!(
+                takes_did(number = former.number, former = target),
+                "gets the calls to {number} in place of {former}"
+            ));
         }
         added.did.clone_from(&former.number);
         self.plan.changes.push(ConfigChange::put(&self.tenant.name, Number { to, ..former.clone() }));
@@ -308,10 +349,15 @@ impl<'a> Planner<'a> {
 
 fn check_name(name: &str) -> Result<(), Fault> {
     match name {
-        "" => Err(Fault::new("name", "", "is missing")),
-        _ if name.len() > DISPLAY_NAME_MAX || name.contains(char::is_control) => {
-            Err(Fault::new("name", name, format!("is not one line of at most {DISPLAY_NAME_MAX} bytes")))
-        }
+        "" => Err(Fault::new("name", "", message!(required, "is missing"))),
+        _ if name.len() > DISPLAY_NAME_MAX || name.contains(char::is_control) => Err(Fault::new(
+            "name",
+            name,
+            message!(
+                too_long(most = DISPLAY_NAME_MAX),
+                "is not one line of at most {DISPLAY_NAME_MAX} bytes"
+            ),
+        )),
         _ => Ok(()),
     }
 }

@@ -11,6 +11,7 @@ use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, hand
 use tandem_api_core::views::trash::kind_name;
 use tandem_state::config::{ConfigChange, ReferenceReport};
 use tandem_state::tenants::leaver::Leaver;
+use tandem_state::{Message, message};
 use utoipa::ToSchema;
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -35,6 +36,9 @@ struct RemovalView {
     resources: Vec<AffectedResource>,
     /// Warnings. Remaining references to the person, such as a colleague's BLF key. Example: `[]`.
     warnings: Vec<String>,
+    /// Warning messages. `warnings`, each with its code and parameters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warning_messages: Vec<Message>,
 }
 
 /// A resource that the removal of a person affects.
@@ -70,15 +74,20 @@ async fn remove(
     let after = ReferenceReport { state: view, is_for_operator }.preview(changes.iter())?;
     let mut warnings = ReferenceReport { state: &after, is_for_operator }.warnings(view, changes.iter());
     if view.queues.displays_of(tenant).next().is_some() {
-        warnings.push(
-            "the wallboard's display links keep working; revoke those that the person knows".to_owned(),
-        );
+        warnings.push(message!(
+            display_links_remain,
+            "the wallboard's display links keep working; revoke those that the person knows"
+        ));
     }
     let affected = |change: &ConfigChange| {
         let ((_, kind, key), deleted) = (change.subject(), matches!(change, ConfigChange::Remove { .. }));
         AffectedResource { kind: kind_name(kind), key: key.to_owned(), deleted }
     };
-    let report = RemovalView { resources: changes.iter().map(affected).collect(), warnings };
+    let report = RemovalView {
+        resources: changes.iter().map(affected).collect(),
+        warnings: Message::texts(&warnings),
+        warning_messages: warnings,
+    };
     if body.dry_run {
         changes
             .iter()

@@ -12,10 +12,10 @@ use tandem_api_core::session::Session;
 use tandem_api_core::token;
 use tandem_api_core::views::tenants::people::AddedPersonView;
 use tandem_api_core::workers::blocking;
-use tandem_state::TenantId;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::Allowance;
 use tandem_state::config::{ConfigChange, User};
+use tandem_state::{Message, TenantId, message};
 
 use super::plan::Plan;
 use crate::tenants::invitations;
@@ -60,7 +60,7 @@ impl Welcome {
         let room = token::room(session, self.tenant);
         let mut links: Vec<ConfigChange> = Vec::new();
         for person in plan.people.iter_mut().filter(|person| person.new_user) {
-            person.mail_error = self.admit(api, session, &person.email, links.len() < room).err();
+            person.set_mail_error(self.admit(api, session, &person.email, links.len() < room).err());
             if person.mail_error.is_none() {
                 let id = self.link_id(&person.email);
                 links.push(invitations::put_link(api, session, self.tenant, id, &person.email));
@@ -73,25 +73,25 @@ impl Welcome {
         match blocking(move || view.check_changes(all.iter()).map(|()| all)).await? {
             Ok(all) => plan.changes = all,
             Err(refusal) => {
-                let why = Problem::from(refusal).detail;
+                let why = Problem::from(refusal).message();
                 for person in plan.people.iter_mut().filter(|person| person.new_user) {
-                    person.mail_error = Some(why.clone());
+                    person.set_mail_error(Some(why.clone()));
                 }
             }
         }
         Ok(())
     }
 
-    fn admit(&self, api: &Api, session: &Session, email: &str, has_room: bool) -> Result<(), String> {
+    fn admit(&self, api: &Api, session: &Session, email: &str, has_room: bool) -> Result<(), Message> {
         if !has_room {
-            return Err("the tenant has too many tokens and unused links".to_owned());
+            return Err(message!(too_many_invitations, "the tenant has too many tokens and unused links"));
         }
         // The throttle of the sender would stop a large import, so it applies only where no daily limit does.
         let mut keys = vec![ThrottleKey::Recipient(format!("{} {email}", self.tenant))];
         let is_unlimited = Allowance::Mails.limit(&session.view, self.tenant).is_none();
         keys.extend(is_unlimited.then_some(ThrottleKey::Sender(session.identity.owner)));
         if !session.is_operator() && !api.link_limits.throttle.admit(&keys, Instant::now()) {
-            return Err("too many invitations were sent".to_owned());
+            return Err(message!(too_many_invitations, "too many invitations were sent"));
         }
         Ok(())
     }
@@ -117,14 +117,14 @@ impl Welcome {
     ) {
         let tenant = self.tenant;
         let Some(link) = invitations::stored_link(api, tenant, &self.link_id(&person.email)) else { return };
-        let late = || "the mail relay was too slow for so many e-mails".to_owned();
+        let late = || message!(too_many_invitations, "the mail relay was too slow for so many e-mails");
         let sent = match tokio::time::Instant::now() < until {
             true => tokio::time::timeout_at(until, invitations::send(api, session, tenant, &link)).await.ok(),
             false => None,
         };
         // A repeated request has found the user of the first one.
         person.new_user = true;
-        person.mail_error = sent.map_or_else(|| Some(late()), Result::err);
+        person.set_mail_error(sent.map_or_else(|| Some(late()), |sent| sent.err().map(Message::from)));
         person.mailed = person.mail_error.is_none();
         person.retrying = !person.mailed && link.token.mailing.is_some();
         // Opening the link confirms the address, so only its owner may get that of an unconfirmed user.

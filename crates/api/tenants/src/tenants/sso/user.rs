@@ -10,7 +10,7 @@ use tandem_integrations::oidc::{Client, Person};
 use tandem_state::bounds::NAME_MAX;
 use tandem_state::config::Token;
 use tandem_state::identity::IdentityAction;
-use tandem_state::{Command, IntegrationAction, Principal, Refusal};
+use tandem_state::{Command, IntegrationAction, Principal, Refusal, message};
 
 use crate::tenants::session::open_session;
 
@@ -32,8 +32,9 @@ pub(super) async fn log_in(
     };
     let view = api.cluster.view();
     let user = view.user_in_reach(client.owner, &email).filter(|_| client.provider.admits(&email));
-    let (owner, user) =
-        user.ok_or_else(|| Problem::forbidden(format!("the address {email} cannot log in here")))?;
+    let (owner, user) = user.ok_or_else(|| {
+        Problem::forbidden(message!(login_not_allowed, "the address {email} cannot log in here"))
+    })?;
     let tenant = view.tenant(client.owner).map(|tenant| format!("{}/", tenant.name)).unwrap_or_default();
     let action = format!("log in with identity provider {tenant}{}", client.provider.name);
     api.cluster.propose(Principal::Token(email.clone()), None, Command::Audit { action }).await?.outcome?;
@@ -44,9 +45,12 @@ pub(super) async fn log_in(
 
 /// Links the person to the user with the same verified address, and returns that address.
 async fn link(api: &Api, client: &Client<'_>, person: Person) -> Result<String, Problem> {
-    let email = person.email.map_err(Problem::forbidden)?;
+    let email = person.email.map_err(|why| Problem::forbidden(String::from(why)))?;
     if email.len() > NAME_MAX {
-        return Err(Problem::forbidden(format!("a user's e-mail address can have at most {NAME_MAX} bytes")));
+        return Err(Problem::forbidden(message!(
+            too_long(most = NAME_MAX),
+            "a user's e-mail address can have at most {NAME_MAX} bytes"
+        )));
     }
     let (owner, provider, subject) = (client.owner, client.provider.name.clone(), Some(person.subject));
     let action = IdentityAction { owner, provider, email: email.clone(), subject, name: person.name };

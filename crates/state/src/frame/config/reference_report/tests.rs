@@ -15,7 +15,7 @@ fn change(state: &mut State, changes: &[ConfigChange]) -> Vec<String> {
     let after = report(state).preview(changes.iter()).unwrap();
     let warnings = report(&after).warnings(state, changes.iter());
     *state = after;
-    warnings
+    crate::Message::texts(&warnings)
 }
 
 fn put<T: ResourceTable>(fields: Value) -> ConfigChange {

@@ -45,14 +45,17 @@ impl Resource for ChatGroup {
         if !self.name.starts_with(|first: char| first.is_ascii_alphabetic()) {
             return Err(ValidationError::new(
                 "name",
-                reason!(BadName, "must start with a letter, so that it is no phone number"),
+                reason!(
+                    BadName as needs_first_letter,
+                    "must start with a letter, so that it is no phone number"
+                ),
             ));
         }
         check_line("title", &self.title)?;
         if self.members.len() > MEMBERS_MAX {
             return Err(ValidationError::new(
                 "members",
-                reason!(BadList, "must be at most {MEMBERS_MAX} extensions"),
+                reason!(BadList as at_most(most = MEMBERS_MAX), "must be at most {MEMBERS_MAX} extensions"),
             ));
         }
         if self.members.iter().collect::<BTreeSet<_>>().len() < self.members.len() {

@@ -115,7 +115,7 @@ fn omitted_settings_stay_and_empty_ones_go() {
     let former = acme(json!({"outside_prefix": "9", "local_dialing": {"area_code": "20", "lengths": [8]},
         "outbound_rules": [{"match": "X."}], "fallback_trunk": "own"}));
     let completed = |mut tenant: Tenant| {
-        tenant.complete_dialling(Some(&former));
+        crate::Record::keep_omitted(&mut tenant, Some(&former));
         tenant
     };
     assert_eq!(completed(acme(json!({}))), former);

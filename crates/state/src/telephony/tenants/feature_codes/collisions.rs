@@ -1,6 +1,6 @@
 //! Checks a table of feature codes: the form of each code, and that no keys have two meanings.
 
-use tandem_callflow::reason;
+use tandem_callflow::{Message, Reason, ReasonCode, message, reason};
 
 use super::presets::{Feature, ROWS, Row, SAMPLES, Takes, is_digits};
 use super::{CodeTable, DIGIT_CODE_MAX, FeatureCodes};
@@ -54,7 +54,7 @@ impl FeatureCodes {
         claimed.or_else(|| self.active().find(|entry| begins(entry.0, entry.1))).map(|(row, _)| row.feature)
     }
 
-    fn collisions(&self) -> Vec<String> {
+    fn collisions(&self) -> Vec<Message> {
         let entries: Vec<(&Row, &str)> = self.active().collect();
         let takes_from = |one: (&Row, &str), (row, code): (&Row, &str)| {
             let mut uses =
@@ -65,8 +65,12 @@ impl FeatureCodes {
         for (at, one) in entries.iter().enumerate() {
             let others = entries.iter().skip(at + 1);
             for other in others.filter(|other| takes_from(*one, **other) || takes_from(**other, *one)) {
-                found
-                    .push(format!("{} ({}) collides with {} ({})", one.0.name, one.1, other.0.name, other.1));
+                let name = other.0.name;
+                found.push(message!(
+                    codes_collide(code = one.1, other = other.1),
+                    "{} ({code}) collides with {name} ({other})",
+                    one.0.name
+                ));
             }
         }
         found
@@ -84,21 +88,26 @@ impl FeatureCodes {
         numbers
     }
 
-    fn internal_collisions(&self, common: &Common, tenant: TenantId) -> Vec<String> {
+    fn internal_collisions(&self, common: &Common, tenant: TenantId) -> Vec<Message> {
         let table = CodeTable::of(common, tenant);
         let taken = self.numbers().into_iter().filter(|(_, number)| table.is_internal(number));
         taken
-            .map(|(name, number)| format!("{name} collides with the extension or internal number {number}"))
+            .map(|(name, number)| {
+                message!(
+                    code_collides(number),
+                    "{name} collides with the extension or internal number {number}"
+                )
+            })
             .collect()
     }
 }
 
-fn refuse(mut collisions: Vec<String>) -> Result<(), ValidationError> {
+fn refuse(mut collisions: Vec<Message>) -> Result<(), ValidationError> {
     collisions.truncate(NAMED_MAX);
-    if collisions.is_empty() {
-        return Ok(());
-    }
-    let why = reason!(Duplicate, "are ambiguous: {}; change or switch off a code", collisions.join(", "));
+    let Some(first) = collisions.first().cloned() else { return Ok(()) };
+    let all = Message::texts(&collisions).join(", ");
+    let text = format!("are ambiguous: {all}; change or switch off a code");
+    let why = Reason::of(ReasonCode::Duplicate, Message { text, ..first });
     Err(ValidationError::new("feature_codes", why))
 }
 
@@ -106,7 +115,11 @@ fn refuse(mut collisions: Vec<String>) -> Result<(), ValidationError> {
 pub(crate) fn check(tenant: &Tenant) -> Result<(), ValidationError> {
     for (key, did) in tenant.caller_ids.iter().flatten() {
         if !is_digits(key, 2) {
-            let why = reason!(BadFormat, "has the key {}, which is not one or two digits", excerpt(key));
+            let why = reason!(
+                BadFormat as bad_speed_key,
+                "has the key {}, which is not one or two digits",
+                excerpt(key)
+            );
             return Err(ValidationError::new("caller_ids", why));
         }
         crate::config::check_e164("caller_ids", did)?;
@@ -115,12 +128,13 @@ pub(crate) fn check(tenant: &Tenant) -> Result<(), ValidationError> {
     for (name, code) in &config.codes {
         let why = match ROWS.iter().find(|row| row.name == name.as_str()) {
             Some(row) if is_well_formed(row, code) => continue,
-            Some(_) => reason!(
-                BadFormat,
-                "cannot have {} for {name}: a code is '*' and up to 7 digits and stars, or a few digits if no number \
-                 follows it",
-                excerpt(code)
-            ),
+            Some(_) => {
+                reason!(
+                    BadFormat as bad_feature_code(value = excerpt(code), most = 7),
+                    "cannot have {value} for {name}: a code is '*' and up to {most} digits and stars, or a few \
+                     digits if no number follows it"
+                )
+            }
             None => reason!(UnknownReference, "name {}, which is not a feature", excerpt(name)),
         };
         return Err(ValidationError::new("feature_codes", why));
@@ -138,11 +152,16 @@ pub(crate) fn check(tenant: &Tenant) -> Result<(), ValidationError> {
         .filter(|code| !["", "*2"].contains(&code.as_str()));
     for (name, fixed) in IN_CALL_CODES {
         let taken = attended.filter(|code| code.starts_with(fixed) || fixed.starts_with(code.as_str()));
-        collisions
-            .extend(taken.map(|code| format!("attended_transfer ({code}) collides with {name} ({fixed})")));
+        collisions.extend(taken.map(|code| {
+            message!(
+                codes_collide(code, other = fixed),
+                "attended_transfer ({code}) collides with {name} ({fixed})"
+            )
+        }));
     }
     for (name, number) in config.numbers().into_iter().filter(|(_, number)| is_emergency(number)) {
-        collisions.push(format!("{name} collides with the emergency number {number}"));
+        collisions
+            .push(message!(code_collides(number), "{name} collides with the emergency number {number}"));
     }
     refuse(collisions)
 }
@@ -172,21 +191,31 @@ pub(crate) fn check_against_state(
         common.all_of::<NightMode>(tenant).filter(|mode| !mode.code.is_empty())
     {
         let taken = config.feature_at(common, tenant, code).map(Feature::name);
-        collisions
-            .extend(taken.map(|feature| format!("{feature} collides with the night mode {name} ({code})")));
+        collisions.extend(taken.map(|feature| {
+            message!(code_collides(number = code), "{feature} collides with the night mode {name} ({code})")
+        }));
     }
     refuse(collisions)
 }
 
 /// The codes that an internal number hides, and the caller IDs that the tenant does not have.
-pub(crate) fn warnings(common: &Common, tenant: TenantId) -> Vec<String> {
+pub(crate) fn warnings(common: &Common, tenant: TenantId) -> Vec<Message> {
     let Some(config) = common.tenant(tenant) else { return Vec::new() };
     let name = &config.name;
     let hidden = CodeTable::of(common, tenant).config.internal_collisions(common, tenant).into_iter();
-    let hidden = hidden.map(|text| format!("tenant {name}: the feature code {text}, which takes precedence"));
+    let hidden = hidden.map(|one| {
+        message!(
+            feature_code_hidden(number = one.params.get("number")),
+            "tenant {name}: the feature code {one}, which takes precedence"
+        )
+    });
     let lost =
         config.caller_ids.iter().flatten().filter(|(_, did)| common.find::<Number>(tenant, did).is_none());
-    let lost =
-        lost.map(|(key, did)| format!("tenant {name}: caller_ids.{key} names {did}, which is not its DID"));
+    let lost = lost.map(|(key, did)| {
+        message!(
+            names_foreign_did(number = did),
+            "tenant {name}: caller_ids.{key} names {did}, which is not its DID"
+        )
+    });
     hidden.chain(lost).collect()
 }

@@ -48,30 +48,30 @@ impl DialRules {
             |text: &str| text.len() <= 8 && text.bytes().all(|b| b.is_ascii_digit() || b"*#".contains(&b));
         if self.country.is_empty() || !digits(&self.country, 3) {
             return error(reason!(
-                BadCountry,
-                "country is not a country code of 1 to 3 digits, without '+'",
+                BadCountry as digits_between(least = 1, most = 3),
+                "country is not a country code of {least} to {most} digits, without '+'",
                 was = "country is no country code of 1 to 3 digits, without '+'"
             ));
         }
         if !dialled(&self.international) {
             return error(reason!(
-                BadNumber,
-                "international is not a prefix of at most 8 digits",
+                BadNumber as digits_at_most(most = 8),
+                "international is not a prefix of at most {most} digits",
                 was = "international is no prefix of at most 8 digits"
             ));
         }
         if !dialled(&self.national) {
             return error(reason!(
-                BadNumber,
-                "national is not a prefix of at most 8 digits",
+                BadNumber as digits_at_most(most = 8),
+                "national is not a prefix of at most {most} digits",
                 was = "national is no prefix of at most 8 digits"
             ));
         }
         let fits = |number: &String| !number.is_empty() && digits(number, 8);
         if self.emergency.len() > 16 || !self.emergency.iter().all(fits) {
             return error(reason!(
-                BadList,
-                "emergency is not a list of at most 16 numbers of 1 to 8 digits",
+                BadList as bad_short_numbers(most = 16, shortest = 1, longest = 8),
+                "emergency is not a list of at most {most} numbers of {shortest} to {longest} digits",
                 was = "emergency is no list of at most 16 numbers of 1 to 8 digits"
             ));
         }
@@ -79,8 +79,9 @@ impl DialRules {
         let services = self.service_numbers.as_deref().unwrap_or_default();
         if services.len() > SERVICE_NUMBERS_MAX || !services.iter().all(is_short) {
             return error(reason!(
-                BadList,
-                "service_numbers is not a list of at most {SERVICE_NUMBERS_MAX} numbers of 2 to 6 digits"
+                BadList as bad_short_numbers(most = SERVICE_NUMBERS_MAX, shortest = 2, longest = 6),
+                "service_numbers is not a list of at most {SERVICE_NUMBERS_MAX} numbers of {shortest} to \
+                 {longest} digits"
             ));
         }
         Ok(())

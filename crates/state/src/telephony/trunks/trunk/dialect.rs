@@ -192,13 +192,13 @@ impl Trunk {
         {
             return Err(ValidationError::new(
                 "country",
-                reason!(Required, "is required for numbers in national format"),
+                reason!(Required as required, "is required for numbers in national format"),
             ));
         }
         if from_user == FromUser::Username && self.auth.is_none() {
             return Err(ValidationError::new(
                 "auth",
-                reason!(Required, "is required to put the user name in From"),
+                reason!(Required as required, "is required to put the user name in From"),
             ));
         }
         let is_host = |byte: u8| byte.is_ascii_alphanumeric() || b"-.".contains(&byte);
@@ -208,7 +208,7 @@ impl Trunk {
             if host.len() > 253 || !host.bytes().all(is_host) {
                 return Err(ValidationError::new(
                     field,
-                    reason!(BadHost, "must be a host name without a port, such as example.com"),
+                    reason!(BadHost as expects(example = "example.com"), "must be a host name without a port, such as {example}"),
                 ));
             }
         }

@@ -1,6 +1,6 @@
 //! Trunks that belong to one tenant, and which trunks a tenant may use (decision 0116).
 
-use tandem_callflow::{Reason, reason};
+use tandem_callflow::{Message, Reason, message, reason};
 
 use super::Trunk;
 use crate::bounds::TRUNKS_MAX;
@@ -102,7 +102,7 @@ impl Common {
 
 /// The trunks that a tenant names and may not use, each as a field and why it is wrong. A reseller must not learn from
 /// the text whether another tenant has a trunk of that name.
-pub(crate) fn unusable_trunks(common: &Common, tenant: &Tenant) -> Vec<(String, String)> {
+pub(crate) fn unusable_trunks(common: &Common, tenant: &Tenant) -> Vec<(String, Message)> {
     let fault = |name: &String| {
         let missing =
             if tenant.fallback_trunk.as_ref() == Some(name) { "fallback_trunk" } else { "outbound_rules" };
@@ -111,7 +111,7 @@ pub(crate) fn unusable_trunks(common: &Common, tenant: &Tenant) -> Vec<(String, 
         let wanted = if field == "fallback_trunk" { "of the tenant" } else { "that the tenant may use" };
         Some((
             format!("tenant {} {field}", tenant.name),
-            format!("names {name}, which is not a trunk {wanted}"),
+            message!(missing(name), "names {name}, which is not a trunk {wanted}"),
         ))
     };
     tenant.named_trunks().filter_map(fault).collect()

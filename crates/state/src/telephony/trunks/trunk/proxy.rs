@@ -21,7 +21,7 @@ impl<'a> Proxy<'a> {
     pub fn parse(field: &'static str, written: &'a str) -> Result<Proxy<'a>, ValidationError> {
         let invalid = |why: Reason| ValidationError::new(field, why);
         if written.is_empty() {
-            return Err(invalid(reason!(Required, "is missing")));
+            return Err(invalid(reason!(Required as required, "is missing")));
         }
         let secure = written.strip_prefix("sips:");
         let text = secure.or_else(|| written.strip_prefix("sip:")).unwrap_or(written);
@@ -67,7 +67,10 @@ impl<'a> Proxy<'a> {
         }
         let port = port.map(|port| port.parse().ok().filter(|port| *port > 0));
         match port {
-            Some(None) => Err(invalid(reason!(OutOfRange, "has a port that is not 1 to 65535"))),
+            Some(None) => Err(invalid(reason!(
+                OutOfRange as out_of_range(least = 1, most = "65535"),
+                "has a port that is not {least} to {most}"
+            ))),
             Some(Some(port)) => Ok(Proxy { host, port: Some(port), transport }),
             None => Ok(Proxy { host, port: None, transport }),
         }

@@ -77,7 +77,7 @@ impl Trunk {
 
     pub(super) fn check_signalling(&self) -> Result<(), ValidationError> {
         if self.calls_per_second.is_some_and(|most| most > CALLS_PER_SECOND_MAX) {
-            let reason = reason!(OutOfRange, "must be at most {CALLS_PER_SECOND_MAX}");
+            let reason = reason!(OutOfRange as at_most(most = CALLS_PER_SECOND_MAX), "must be at most {CALLS_PER_SECOND_MAX}");
             return Err(ValidationError::new("calls_per_second", reason));
         }
         let has_connections =

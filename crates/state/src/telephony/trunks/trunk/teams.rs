@@ -71,7 +71,10 @@ impl Trunk {
         if !Proxy::parse("teams", &teams.fqdn).is_ok_and(is_name) {
             return Err(ValidationError::new(
                 "teams",
-                reason!(BadHost, "needs an `fqdn` such as sbc.example.com, without a port"),
+                reason!(
+                    BadHost as expects(example = "sbc.example.com"),
+                    "needs an `fqdn` such as {example}, without a port"
+                ),
             ));
         }
         check_name("teams", &teams.tenant)
