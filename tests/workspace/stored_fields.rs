@@ -6,25 +6,20 @@ use std::path::{Path, PathBuf};
 const NEWEST_CLOSED: u16 = 6;
 const OPEN: u16 = NEWEST_CLOSED + 1;
 
-/// Each stored file hash, by how its file is kept.
+/// Each stored file hash without the mark `file`, by how its file is kept.
 const FILES: [(&str, &[&str]); 4] = [
     (
         "`State::files` lists it, and `trash/item.rs` or `trash/collect.rs` does for the trash",
         &[
             "Cutover.report",
-            "Object.hash",
             "PortDocument.file",
-            "RateTable.file",
             "Recording.sound",
             "Transcript.file",
             "TrashEntry.files",
             "VoicemailMessage.sound",
         ],
     ),
-    (
-        "`State::files` lists it, and it is never in the trash",
-        &["BundleContents.index", "Invoice.document", "Invoice.pdf", "Invoice.ubl", "SystemPrompt.hash"],
-    ),
+    ("`State::files` lists it, and it is never in the trash", &["BundleContents.index"]),
     (
         "a command passes it to a row that is listed",
         &[
@@ -50,7 +45,7 @@ const FILES: [(&str, &[&str]); 4] = [
     ),
 ];
 
-/// Each time that the open version stores, by what a step of cluster time does to it.
+/// Each time without the mark `deadline` that the open version stores, by what a step of cluster time does to it.
 const TIMES: [(&str, &[&str]); 2] = [
     (
         "`Subject::shift_times` or `config/shift.rs` moves it",
@@ -62,7 +57,8 @@ const TIMES: [(&str, &[&str]); 2] = [
     ),
 ];
 
-/// Each field of the open version whose example is a phone number, by what happens if that number does not exist.
+/// Each field of the open version whose example is a phone number and that is not marked `dialled`, by what happens
+/// if that number does not exist.
 const NUMBERS: [(&str, &[&str]); 4] = [
     ("`refers_to` returns it, so it exists", &[]),
     ("there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`", &[]),
@@ -79,12 +75,23 @@ struct Member {
     path: String,
     field_type: String,
     comment: String,
+    /// The attributes from `#[n(…)]` on.
+    attributes: String,
+}
+
+impl Member {
+    fn has_mark(&self, mark: &str) -> bool {
+        let marks = self.attributes.split("#[field(").skip(1).filter_map(|rest| rest.split(")]").next());
+        marks.flat_map(|all| all.split(", ")).any(|one| first_word(one) == mark)
+    }
 }
 
 struct StoredType {
     name: String,
     /// The indentation of its variants, if it is an enum.
     variants_at: Option<usize>,
+    /// Whether it derives `Deserialize` and `ToSchema`.
+    is_in_requests: bool,
     members: Vec<Member>,
 }
 
@@ -97,11 +104,17 @@ fn first_word(text: &str) -> &str {
 }
 
 impl StoredType {
-    fn declared_in(line: &str) -> Option<StoredType> {
+    fn declared_in(line: &str, derives: &str) -> Option<StoredType> {
         let words: Vec<&str> = line.split_whitespace().collect();
         let at = words.iter().take(3).position(|word| ["struct", "enum"].contains(word))?;
         let variants_at = (words[at] == "enum").then(|| indentation(line) + 4);
-        Some(StoredType { name: first_word(words.get(at + 1)?).to_owned(), variants_at, members: Vec::new() })
+        let is_in_requests = derives.contains("Deserialize") && derives.contains("ToSchema");
+        Some(StoredType {
+            name: first_word(words.get(at + 1)?).to_owned(),
+            variants_at,
+            is_in_requests,
+            members: Vec::new(),
+        })
     }
 
     /// Reads the member whose attribute goes on with `text` in the first of `lines`. A macro's has no number.
@@ -111,9 +124,18 @@ impl StoredType {
         let (number, since): (u32, u16) = (number.parse().ok()?, since.parse().expect("a literal version"));
         let mut code = lines[1..].iter().map(|line| line.trim()).filter(|line| !line.starts_with(['#', '/']));
         let comment = comment.to_owned();
+        let attributes: String =
+            lines.iter().copied().take_while(|line| line.trim().starts_with('#')).collect();
         if rest.is_empty() && self.variants_at == Some(indentation(lines[0])) {
             let path = format!("{}.{}", self.name, first_word(code.next()?));
-            return Some(Member { number: (number, None), since, path, field_type: String::new(), comment });
+            return Some(Member {
+                number: (number, None),
+                since,
+                path,
+                field_type: String::new(),
+                comment,
+                attributes,
+            });
         }
         let field = if rest.is_empty() {
             code.find(|line| line.ends_with(',') && !line.contains('='))?
@@ -126,11 +148,11 @@ impl StoredType {
         };
         if self.variants_at.is_none() {
             let path = format!("{}.{name}", self.name);
-            return Some(Member { number: (number, None), since, path, field_type, comment });
+            return Some(Member { number: (number, None), since, path, field_type, comment, attributes });
         }
         let variant = self.members.iter().rfind(|member| member.number.1.is_none())?;
         let (number, path) = ((variant.number.0, Some(number)), format!("{}.{name}", variant.path));
-        Some(Member { number, since: since.max(variant.since), path, field_type, comment })
+        Some(Member { number, since: since.max(variant.since), path, field_type, comment, attributes })
     }
 
     /// The members that closed versions know, such as `Command 1 2 2.1 2.2@3`.
@@ -155,7 +177,8 @@ fn types_in(source: &str) -> Vec<StoredType> {
             comment += line.trim_start().trim_start_matches('/');
             continue;
         }
-        types.extend(StoredType::declared_in(line));
+        let derives = lines[..at].iter().rev().take(8).take_while(|line| !line.is_empty());
+        types.extend(StoredType::declared_in(line, &derives.copied().collect::<String>()));
         for text in line.split("#[n(").skip(1) {
             let owner = types.last_mut().expect("a type before its members");
             let member = owner.member(text, &lines[at..], &comment);
@@ -216,13 +239,19 @@ fn open_members() -> Vec<Member> {
 }
 
 #[track_caller]
-fn assert_listed(members: impl Iterator<Item = Member>, name: &str, groups: &[(&str, &[&str])]) {
+fn assert_listed(
+    members: impl Iterator<Item = Member>,
+    (mark, name): (&str, &str),
+    groups: &[(&str, &[&str])],
+) {
+    let members = members.filter(|member| !member.has_mark(mark));
     let is_listed = |path: &String| groups.iter().any(|(_, paths)| paths.contains(&path.as_str()));
     let missing: Vec<String> = members.map(|member| member.path).filter(|path| !is_listed(path)).collect();
     let choices: Vec<&str> = groups.iter().map(|(handling, _)| *handling).collect();
     assert!(
         missing.is_empty(),
-        "for each of {missing:?}, make one of these true, and add it there in {name} of {}: {choices:#?}",
+        "mark each of {missing:?} `{mark}` if it is a field of a resource, or make one of these true, \
+         and add it there in {name} of {}: {choices:#?}",
         file!()
     );
 }
@@ -247,13 +276,13 @@ fn a_closed_version_gains_and_loses_no_field() {
 #[test]
 fn each_stored_file_hash_says_how_its_file_is_kept() {
     let members = stored_types().into_iter().flat_map(|one| one.members);
-    assert_listed(members.filter(|member| member.field_type.contains("FileHash")), "FILES", &FILES);
+    assert_listed(members.filter(|member| member.field_type.contains("FileHash")), ("file", "FILES"), &FILES);
 }
 
 #[test]
 fn each_new_time_says_whether_it_moves_with_the_clock() {
     let times = open_members().into_iter().filter(|member| member.field_type.contains("ClusterTime"));
-    assert_listed(times, "TIMES", &TIMES);
+    assert_listed(times, ("deadline", "TIMES"), &TIMES);
 }
 
 #[test]
@@ -264,7 +293,22 @@ fn each_new_phone_number_says_whether_it_must_exist() {
         let digits = text.unwrap_or_default().trim_start_matches('+');
         digits.len() >= 3 && digits.bytes().all(|byte| byte.is_ascii_digit())
     };
-    assert_listed(open_members().into_iter().filter(has_number), "NUMBERS", &NUMBERS);
+    assert_listed(open_members().into_iter().filter(has_number), ("dialled", "NUMBERS"), &NUMBERS);
+}
+
+/// A released program does not know the field, and would remove it with each PUT.
+#[test]
+fn each_new_setting_of_a_released_type_is_kept_if_omitted() {
+    let forms = closed_forms();
+    let is_released = |one: &StoredType| forms.lines().any(|closed| closed == one.closed_form());
+    let settings = stored_types().into_iter().filter(|one| one.is_in_requests && is_released(one));
+    let is_lost = |one: &Member| {
+        let is_setting = !one.field_type.is_empty() && !one.attributes.contains("#[serde(skip)]");
+        one.since > NEWEST_CLOSED && is_setting && !one.has_mark("kept")
+    };
+    let lost: Vec<String> =
+        settings.flat_map(|one| one.members).filter(is_lost).map(|one| one.path).collect();
+    assert!(lost.is_empty(), "make each of {lost:?} an `Option`, and mark it `kept`");
 }
 
 #[test]

@@ -29,15 +29,15 @@ extern crate self as tandem_encoding;
 mod blobs;
 mod lists;
 mod maps;
+mod marks;
 mod net;
 mod numbers;
 mod reader;
-mod secrecy;
 mod wrappers;
 mod writer;
 
+pub use marks::{Audience, Dialled, FileHashes, MarkedFields, NumberVisitor, Numbers, is_set};
 pub use reader::{DecodeError, Field, Reader, or_absent};
-pub use secrecy::{Audience, MarkedFields};
 pub use tandem_encoding_derive::Record;
 pub use writer::Writer;
 
@@ -94,6 +94,28 @@ pub trait Record: Sized {
     /// Resets each field that this audience must not see, at any depth.
     #[inline]
     fn conceal(&mut self, _from: Audience) {}
+
+    /// Gives each omitted field that is `kept` its former value, and removes those that are given empty.
+    fn keep_omitted(&mut self, _former: Option<&Self>) {}
+
+    /// Resets each `personal` field.
+    fn erase_personal(&mut self) {}
+
+    /// The first field `for_operators` that is given, and differs from its former value.
+    fn operators_change(&self, _former: Option<&Self>) -> Option<&'static str> {
+        None
+    }
+
+    /// The hashes in the `file` fields.
+    fn marked_files(&self) -> Vec<[u8; 32]> {
+        Vec::new()
+    }
+
+    /// Moves each `deadline`.
+    fn shift_deadlines(&mut self, _by_ms: i64) {}
+
+    /// Visits the numbers in the `dialled` fields, each with its field's path after `prefix`.
+    fn visit_numbers<'a>(&'a self, _prefix: &str, _visit: NumberVisitor<'a, '_>) {}
 
     /// Encodes the value as a field, with its key.
     fn put_field(&self, number: u32, to: &mut Writer) {

@@ -238,7 +238,53 @@ fn each_audience_sees_less_than_the_one_before_it() {
             [password, hash, pin, codes].concat()
         });
     assert_eq!(seen, ["dpc", "pc", "c", ""]);
-    let marked =
-        MarkedFields { write_only: &["password", "hash"], for_admins: &["pin", "codes"], private: &["pin"] };
+    let marked = MarkedFields {
+        write_only: &["password", "hash"],
+        for_admins: &["pin", "codes"],
+        private: &["pin"],
+        ..MarkedFields::NONE
+    };
     assert_eq!(Login::MARKED, marked);
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Record)]
+struct Desk {
+    #[n(1)]
+    #[field(kept, for_operators, dialled = Extension)]
+    keys: Option<Vec<String>>,
+    #[n(2)]
+    #[field(kept(even_empty))]
+    is_on: Option<bool>,
+    #[n(3)]
+    #[field(dialled(inside))]
+    spare: Option<Box<Spare>>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Record)]
+struct Spare {
+    #[n(1)]
+    #[field(dialled = Destination)]
+    to: String,
+}
+
+#[test]
+fn an_omitted_field_is_kept_and_an_empty_one_removed() {
+    let former = Desk { keys: Some(vec!["101".into()]), is_on: Some(true), spare: None };
+    let after = |mut given: Desk| {
+        let change = given.operators_change(Some(&former));
+        given.keep_omitted(Some(&former));
+        (given, change)
+    };
+    assert_eq!(after(Desk::default()), (former.clone(), None));
+    assert_eq!(after(former.clone()), (former.clone(), None));
+    let emptied = after(Desk { keys: Some(Vec::new()), is_on: Some(false), spare: None });
+    assert_eq!(emptied, (Desk { is_on: Some(false), ..Desk::default() }, Some("keys")));
+}
+
+#[test]
+fn each_dialled_number_is_visited_with_its_path() {
+    let spare = Some(Box::new(Spare { to: "+4420".into() }));
+    let (desk, mut found) = (Desk { keys: Some(vec!["101".into()]), is_on: None, spare }, Vec::new());
+    desk.visit_numbers("", &mut |path, kind, number| found.push(format!("{path} {kind:?} {number}")));
+    assert_eq!(found, ["keys Extension 101", "spare.to Destination +4420"]);
 }

@@ -69,11 +69,15 @@ pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream
     let absent: Vec<TokenStream> = fields.iter().map(absent).collect();
     let shift = shift_times(&quote!(Self), fields);
     let (lists, conceal) = (marks::lists(fields), marks::conceal(&quote!(Self), fields));
+    let (methods, personal_values) = (marks::methods(fields), marks::personal_values(name, fields));
     quote! {
+        #personal_values
+
         #[automatically_derived]
         impl ::tandem_encoding::Record for #name {
             const SHAPE: ::tandem_encoding::Shape = ::tandem_encoding::Shape::Bytes;
             #lists
+            #methods
 
             #[inline]
             fn conceal(&mut self, _from: ::tandem_encoding::Audience) {

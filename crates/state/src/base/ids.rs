@@ -143,6 +143,12 @@ number_id!(
 #[serde(try_from = "String", into = "String")]
 pub struct FileHash(pub [u8; 32]);
 
+impl tandem_encoding::FileHashes for FileHash {
+    fn hash(&self) -> Option<[u8; 32]> {
+        Some(self.0)
+    }
+}
+
 impl fmt::Display for FileHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))

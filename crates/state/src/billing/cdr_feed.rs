@@ -98,7 +98,10 @@ impl CdrFeed {
         } else if !self.ca.is_empty() && !is_pem {
             (
                 "ca",
-                reason!(BadCertificate as too_large(most = 16, unit = "KB"), "must be a PEM certificate of at most {most} {unit}"),
+                reason!(
+                    BadCertificate as too_large(most = 16, unit = "KB"),
+                    "must be a PEM certificate of at most {most} {unit}"
+                ),
             )
         } else if !self.ca.is_empty() && url.ssl_mode != SslMode::VerifyFull {
             ("ca", reason!(NotApplicable, "is used only with `?sslmode=verify-full` in `url`"))
@@ -190,13 +193,16 @@ impl Resource for CdrFeed {
         if !(16..=128).contains(&self.secret.0.len()) {
             return Err(ValidationError::new(
                 "secret",
-                reason!(BadFormat as bad_line(least = 16, most = 128), "has fewer than {least} or more than {most} bytes"),
+                reason!(
+                    BadFormat as bad_line(least = 16, most = 128),
+                    "has fewer than {least} or more than {most} bytes"
+                ),
             ));
         }
         Ok(())
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&CdrFeed>,
         _domain: &str,

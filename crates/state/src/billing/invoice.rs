@@ -43,6 +43,7 @@ pub struct Invoice {
     /// Document hash. Identifies the JSON file with the invoice's contents. Example:
     /// `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     #[n(7)]
+    #[field(file)]
     #[schema(value_type = String)]
     pub document: FileHash,
     /// Issue time. When the invoice was issued, in milliseconds since the Unix epoch. Example: `1798761660000`.
@@ -51,6 +52,7 @@ pub struct Invoice {
     pub made: ClusterTime,
     /// The stored PDF. Without one, the PDF is rendered from the document.
     #[n(9, since = 3)]
+    #[field(file)]
     #[serde(skip)]
     pub pdf: Option<FileHash>,
     /// `None` for a credit note, and for an invoice whose payment is not tracked.
@@ -63,6 +65,7 @@ pub struct Invoice {
     pub corrects: String,
     /// The stored e-invoice.
     #[n(12, since = 5)]
+    #[field(file)]
     #[serde(skip)]
     pub ubl: Option<FileHash>,
     /// The name of the issuer; empty if it is unknown.

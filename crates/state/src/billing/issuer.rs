@@ -14,7 +14,6 @@ use crate::bounds::{DISPLAY_NAME_MAX, ISSUERS_MAX, excerpt};
 use crate::config::{
     Common, PostalAddress, Resource, ResourceEnv, ValidationError, check_email, check_name, check_vat_id,
 };
-use crate::emergency::location::complete_name;
 use crate::ids::TenantId;
 use crate::tables::State;
 use crate::tenants::brand::check_logo;
@@ -66,22 +65,26 @@ pub struct Issuer {
     /// Currency. The issuer's national currency. An invoice in another also states its tax in this one, which needs an
     /// exchange rate. If omitted, the issuer keeps its currency; an empty string removes it. Example: `"GBP"`.
     #[n(11, since = 5)]
+    #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
     /// Number series. The issuer's own invoice numbers, in place of the common sequence. If omitted, the issuer keeps
     /// its series; an empty object removes it.
     #[n(12, since = 5)]
+    #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub series: Option<NumberSeries>,
     /// Peppol ID. The issuer's address in the Peppol network: a scheme, a colon and the identifier. Without one, the
     /// VAT ID is the address. If omitted, the issuer keeps its ID; an empty string removes it. Example:
     /// `"0088:5790000435968"`.
     #[n(20, since = 5)]
+    #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peppol_id: Option<String>,
     /// Telephone. The contact for questions about invoices, which Peppol requires within Germany. If omitted, the
     /// issuer keeps it; an empty string removes it. Example: `"(020) 7946 0000"`.
     #[n(21, since = 5)]
+    #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub telephone: Option<String>,
     /// Reseller. The tenant that manages the issuer. Only its customers can have it. Once set, it stays. Example:
@@ -92,6 +95,7 @@ pub struct Issuer {
     /// Time zone. The IANA zone in which documents and payments are dated. Without one, they are dated in each
     /// customer's. If omitted, the issuer keeps its zone; an empty string removes it. Example: `"Europe/London"`.
     #[n(31, since = 6)]
+    #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timezone: Option<String>,
 }
@@ -178,7 +182,10 @@ pub(crate) fn check_address(field: &'static str, lines: &[String]) -> Result<(),
     if lines.len() > LINES_MAX || lines.iter().any(|line| line.len() > DISPLAY_NAME_MAX) {
         return Err(ValidationError::new(
             field,
-            reason!(BadList as bad_entries(most = LINES_MAX, longest = DISPLAY_NAME_MAX), "is more than {LINES_MAX} lines of {DISPLAY_NAME_MAX} bytes"),
+            reason!(
+                BadList as bad_entries(most = LINES_MAX, longest = DISPLAY_NAME_MAX),
+                "is more than {LINES_MAX} lines of {DISPLAY_NAME_MAX} bytes"
+            ),
         ));
     }
     Ok(())
@@ -238,22 +245,20 @@ impl Resource for Issuer {
         true
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
-        former: Option<&Issuer>,
+        _: Option<&Issuer>,
         _domain: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
-        complete_name(&mut self.currency, former.and_then(|former| former.currency.as_ref()));
-        complete_name(&mut self.peppol_id, former.and_then(|former| former.peppol_id.as_ref()));
-        complete_name(&mut self.telephone, former.and_then(|former| former.telephone.as_ref()));
-        let series = self.series.take().or_else(|| former?.series.clone());
-        self.series = series.filter(|series| *series != NumberSeries::default());
-        complete_name(&mut self.timezone, former.and_then(|former| former.timezone.as_ref()));
         let Some(unknown) = self.timezone.as_deref().filter(|zone| !edge.is_time_zone(zone)) else {
             return Ok(());
         };
-        let why = reason!(BadTimeZone as expects(example = "Europe/London"), "cannot be {}: give an IANA name such as {example}", excerpt(unknown));
+        let why = reason!(
+            BadTimeZone as expects(example = "Europe/London"),
+            "cannot be {}: give an IANA name such as {example}",
+            excerpt(unknown)
+        );
         Err(ValidationError::new("timezone", why))
     }
 

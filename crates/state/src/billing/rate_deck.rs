@@ -48,6 +48,7 @@ pub struct RateDeck {
     /// and a column. If omitted, an existing deck keeps its mapping; an empty list removes it. Example:
     /// `["per_minute=Rate USD"]`.
     #[n(7, since = 3)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub import_map: Option<Vec<String>>,
     /// Stream price. The price per minute of each audio stream to a voice agent or a listener, billed by the second. If
@@ -59,6 +60,7 @@ pub struct RateDeck {
     /// SMS prices. Up to 5,000 prices by destination prefix. A number without one cannot be sent an SMS. If omitted, an
     /// existing deck keeps its prices; an empty list removes them.
     #[n(8, since = 4)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sms: Option<Vec<crate::config::SmsRate>>,
     /// Reseller. The tenant that manages the deck. Only its customers can have it. Once set, it stays. Example:
@@ -249,9 +251,9 @@ impl Resource for RateDeck {
         on.map(|key| Reference { kind: Kind::RateDeck, key }).collect()
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
-        former: Option<&RateDeck>,
+        _: Option<&RateDeck>,
         _domain: &str,
         _edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
@@ -260,9 +262,6 @@ impl Resource for RateDeck {
             rate.origins.sort();
             rate.origins.dedup();
         }
-        let import_map = self.import_map.take().or_else(|| former?.import_map.clone());
-        self.import_map = import_map.filter(|pairs| !pairs.is_empty());
-        self.sms = self.sms.take().or_else(|| former?.sms.clone()).filter(|rates| !rates.is_empty());
         self.sms.iter_mut().for_each(|rates| rates.sort_by(|one, other| one.prefix.cmp(&other.prefix)));
         Ok(())
     }
@@ -293,7 +292,10 @@ pub(crate) fn check_import_map(pairs: &[String]) -> Result<(), ValidationError> 
     if pairs.len() <= IMPORT_MAP_MAX && pairs.iter().all(is_pair) {
         return Ok(());
     }
-    let why = reason!(BadList as too_long(most = IMPORT_PAIR_BYTES_MAX), "must have at most {IMPORT_MAP_MAX} pairs FIELD=HEADER of up to {IMPORT_PAIR_BYTES_MAX} bytes");
+    let why = reason!(
+        BadList as too_long(most = IMPORT_PAIR_BYTES_MAX),
+        "must have at most {IMPORT_MAP_MAX} pairs FIELD=HEADER of up to {IMPORT_PAIR_BYTES_MAX} bytes"
+    );
     Err(ValidationError::new("import_map", why))
 }
 
@@ -303,7 +305,11 @@ pub(crate) fn check_currency(currency: &str) -> Result<(), ValidationError> {
     }
     Err(ValidationError::new(
         "currency",
-        reason!(BadCurrency as expects(example = "GBP"), "is not an ISO 4217 code, such as {example}", was = "is no ISO 4217 code, such as GBP"),
+        reason!(
+            BadCurrency as expects(example = "GBP"),
+            "is not an ISO 4217 code, such as {example}",
+            was = "is no ISO 4217 code, such as GBP"
+        ),
     ))
 }
 

@@ -30,6 +30,7 @@ pub struct RateTable {
     /// File hash. Identifies the file with the encoded rates. Example:
     /// `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     #[n(5)]
+    #[field(file)]
     #[schema(value_type = String)]
     pub file: FileHash,
     /// Backdated until. Set if `since` was in the past at the import. The carrier costs of the calls from `since` until

@@ -11,7 +11,6 @@ use super::address::check_line;
 use super::money::Money;
 use super::origin::Jurisdiction;
 use crate::config::{InvoiceSettings, Pricing, ValidationError};
-use crate::emergency::location::complete_name;
 use crate::numbers::class::NumberClass;
 
 /// The name of the tax that `tax_percent` sets.
@@ -271,18 +270,6 @@ impl Money {
 }
 
 impl InvoiceSettings {
-    /// Keeps the tax settings and the Peppol ID that an update omits, because older programs do not know them.
-    pub(crate) fn complete_taxes(&mut self, former: Option<&InvoiceSettings>) {
-        self.taxes = self.taxes.take().or_else(|| former?.taxes.clone()).filter(|all| !all.is_empty());
-        self.surcharges =
-            self.surcharges.take().or_else(|| former?.surcharges.clone()).filter(|all| !all.is_empty());
-        self.tax_category =
-            self.tax_category.or_else(|| former?.tax_category).filter(|one| *one != TaxCategory::Standard);
-        let former_reason = former.and_then(|former| former.tax_exemption_reason.as_ref());
-        complete_name(&mut self.tax_exemption_reason, former_reason);
-        complete_name(&mut self.peppol_id, former.and_then(|former| former.peppol_id.as_ref()));
-    }
-
     pub(super) fn check_taxes(&self) -> Result<(), ValidationError> {
         let taxes = self.taxes.as_deref().unwrap_or_default();
         let surcharges = self.surcharges.as_deref().unwrap_or_default();
@@ -364,7 +351,7 @@ mod tests {
         let former = settings(json!({"taxes": [{"name": "State", "percent": "5"}],
             "surcharges": [{"name": "E911", "monthly": "1", "per": "number"}]}));
         let mut update = settings(json!({"surcharges": []}));
-        update.complete_taxes(Some(&former));
+        update.keep_omitted(Some(&former));
         assert_eq!((update.taxes, update.surcharges), (former.taxes, None));
     }
 

@@ -73,12 +73,14 @@ pub struct AccountSettings {
     /// French short numbers are `premium`. If omitted, an existing account keeps its setting, and a new one gets
     /// `true`.
     #[n(83, since = 5)]
+    #[field(kept(even_empty))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub strict_classes: Option<bool>,
     /// Survival allowance. The credit that each node may spend on calls while it has no quorum. The nodes reserve it
     /// in advance, and together take at most about half of the available credit. If omitted, an existing account keeps
     /// its setting, and a new one has none. Example: `"5.00"`.
     #[n(84, since = 6)]
+    #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub survival_allowance: Option<Money>,
@@ -139,27 +141,32 @@ pub struct InvoiceSettings {
     /// Further taxes. Up to 16 taxes by kind of charge, each with its own line on the invoice. If omitted, the tenant
     /// keeps its taxes; an empty list removes them.
     #[n(12, since = 5)]
+    #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taxes: Option<Vec<Tax>>,
     /// Surcharges. Up to 16 monthly fees for each DID or extension. If omitted, the tenant keeps its surcharges; an
     /// empty list removes them.
     #[n(13, since = 5)]
+    #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub surcharges: Option<Vec<Surcharge>>,
     /// Tax category. Why the invoices have no tax. If omitted, the tenant keeps its category; `standard` is the
     /// default.
     #[n(14, since = 5)]
+    #[field(kept(only = |one| *one != super::tax::TaxCategory::Standard))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tax_category: Option<TaxCategory>,
     /// Exemption reason. The legal reason for a category without tax, which `exempt` needs. If omitted, the tenant
     /// keeps its reason; an empty string removes it. Example: `"Article 132 of the VAT Directive"`.
     #[n(15, since = 5)]
+    #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tax_exemption_reason: Option<String>,
     /// Peppol ID. The customer's address in the Peppol network: a scheme, a colon and the identifier. Without one, the
     /// VAT ID is the address. If omitted, the tenant keeps its ID; an empty string removes it. Example:
     /// `"0208:0403170701"`.
     #[n(20, since = 5)]
+    #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peppol_id: Option<String>,
 }
@@ -360,9 +367,10 @@ impl AccountSettings {
         let Some(InvoiceSettings { address, email, tax_percent, .. }) = &self.invoices else { return Ok(()) };
         check_address("account", address)?;
         if !(Money(0)..=Money(100_000_000)).contains(tax_percent) {
-            return error(
-                reason!(OutOfRange as out_of_range(least = 0, most = 100), "has a tax that is not {least} to {most} percent"),
-            );
+            return error(reason!(
+                OutOfRange as out_of_range(least = 0, most = 100),
+                "has a tax that is not {least} to {most} percent"
+            ));
         }
         if email.is_empty() { Ok(()) } else { check_email("account", email) }
     }

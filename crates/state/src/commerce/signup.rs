@@ -194,7 +194,7 @@ impl Resource for SignupPage {
         check_prices(&[("first_credit", self.first_credit), ("probation", self.probation.daily_spend)])
     }
 
-    fn complete(&mut self, _: Option<&Self>, _: &str, edge: &dyn ResourceEnv) -> Result<(), ValidationError> {
+    fn prepare(&mut self, _: Option<&Self>, _: &str, edge: &dyn ResourceEnv) -> Result<(), ValidationError> {
         self.url = self.url.trim_end_matches('/').to_ascii_lowercase();
         self.sip_domain.make_ascii_lowercase();
         self.brand = self.brand.take().and_then(|brand| brand.normalized(None)).map(Box::new);

@@ -104,7 +104,10 @@ impl Resource for HepCollector {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         if self.endpoint().is_none() {
-            let why = reason!(BadHost as expects(example = "homer.example.com:9060"), "must be HOST or HOST:PORT without a scheme, such as {example}");
+            let why = reason!(
+                BadHost as expects(example = "homer.example.com:9060"),
+                "must be HOST or HOST:PORT without a scheme, such as {example}"
+            );
             return Err(ValidationError::new("address", why));
         }
         if self.password.0.len() > PASSWORD_MAX || self.password.0.chars().any(char::is_control) {
@@ -122,7 +125,7 @@ impl Resource for HepCollector {
         Ok(())
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

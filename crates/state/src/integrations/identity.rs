@@ -130,7 +130,10 @@ impl IdentityProvider {
         }
         Err(ValidationError::new(
             "issuer",
-            reason!(BadUrl as expects(example = "https://accounts.google.com"), "must be an https:// URL without a query, such as {example}"),
+            reason!(
+                BadUrl as expects(example = "https://accounts.google.com"),
+                "must be an https:// URL without a query, such as {example}"
+            ),
         ))
     }
 
@@ -138,7 +141,10 @@ impl IdentityProvider {
         let fits = |b: u8| b.is_ascii_alphanumeric() || b".-".contains(&b);
         let is_domain = |domain: &str| (1..=HOST_MAX).contains(&domain.len()) && domain.bytes().all(fits);
         let why = if let Some(odd) = self.domains.iter().find(|domain| !is_domain(domain)) {
-            reason!(BadHost as bad_value(value = excerpt(odd), example = "example.com"), "has {value:?}; write only the part after the @, such as {example}")
+            reason!(
+                BadHost as bad_value(value = excerpt(odd), example = "example.com"),
+                "has {value:?}; write only the part after the @, such as {example}"
+            )
         } else if self.domains.len() > DOMAINS_MAX {
             reason!(BadList as at_most(most = DOMAINS_MAX), "are more than {DOMAINS_MAX}")
         } else if self.domains.is_empty() && (self.default_role.is_some() || self.trust_email) {
@@ -221,11 +227,14 @@ impl Resource for IdentityProvider {
         {
             return Ok(());
         }
-        let why = reason!(TooMany as limit_reached(most = PROVIDERS_PER_OWNER_MAX), "exceeds the limit of {PROVIDERS_PER_OWNER_MAX} identity providers; delete one first");
+        let why = reason!(
+            TooMany as limit_reached(most = PROVIDERS_PER_OWNER_MAX),
+            "exceeds the limit of {PROVIDERS_PER_OWNER_MAX} identity providers; delete one first"
+        );
         Err(ValidationError::new("name", why))
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

@@ -74,11 +74,14 @@ impl Resource for MicrosoftApp {
         {
             return Ok(());
         }
-        let why = reason!(TooMany as limit_reached(most = APPS_PER_TENANT_MAX), "exceeds the limit of {APPS_PER_TENANT_MAX} Microsoft apps; delete one first");
+        let why = reason!(
+            TooMany as limit_reached(most = APPS_PER_TENANT_MAX),
+            "exceeds the limit of {APPS_PER_TENANT_MAX} Microsoft apps; delete one first"
+        );
         Err(ValidationError::new("name", why))
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

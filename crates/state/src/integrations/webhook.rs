@@ -131,8 +131,11 @@ impl Webhook {
     fn check_event_names(&self) -> Result<(), ValidationError> {
         let is_unknown = |pattern: &&String| !EVENT_NAMES.iter().any(|name| matches(pattern, name));
         let Some(unknown) = self.events.iter().find(is_unknown) else { return Ok(()) };
-        let why = reason!(UnknownReference as bad_value(value = excerpt(unknown), example = "call.*"), "has {value:?}, which matches no event; use a name from GET /v1/event-types, or a pattern \
-                 such as {example}");
+        let why = reason!(
+            UnknownReference as bad_value(value = excerpt(unknown), example = "call.*"),
+            "has {value:?}, which matches no event; use a name from GET /v1/event-types, or a pattern such as \
+             {example}"
+        );
         Err(ValidationError::new("events", why))
     }
 }
@@ -146,7 +149,10 @@ fn check_signing_secret(secret: &str) -> Result<(), ValidationError> {
     if !(16..=128).contains(&secret.len()) {
         return Err(ValidationError::new(
             "secret",
-            reason!(BadFormat as bad_line(least = 16, most = 128), "needs {least} to {most} bytes; omit it to get a random one"),
+            reason!(
+                BadFormat as bad_line(least = 16, most = 128),
+                "needs {least} to {most} bytes; omit it to get a random one"
+            ),
         ));
     }
     let Some(encoded) = secret.strip_prefix(SECRET_PREFIX) else { return Ok(()) };
@@ -193,7 +199,10 @@ impl Resource for Webhook {
         }
         check_url("url", &self.url)?;
         if self.events.len() > PATTERNS_MAX || self.events.iter().any(|pattern| pattern.len() > NAME_MAX) {
-            let why = reason!(BadList as bad_entries(most = PATTERNS_MAX, longest = NAME_MAX), "must be at most {PATTERNS_MAX} names or patterns of up to {NAME_MAX} bytes");
+            let why = reason!(
+                BadList as bad_entries(most = PATTERNS_MAX, longest = NAME_MAX),
+                "must be at most {PATTERNS_MAX} names or patterns of up to {NAME_MAX} bytes"
+            );
             return Err(ValidationError::new("events", why));
         }
         check_signing_secret(&self.secret.0)
@@ -205,11 +214,14 @@ impl Resource for Webhook {
         {
             return Ok(());
         }
-        let why = reason!(TooMany as limit_reached(most = WEBHOOKS_PER_OWNER_MAX), "exceeds the limit of {WEBHOOKS_PER_OWNER_MAX} webhooks; delete one first");
+        let why = reason!(
+            TooMany as limit_reached(most = WEBHOOKS_PER_OWNER_MAX),
+            "exceeds the limit of {WEBHOOKS_PER_OWNER_MAX} webhooks; delete one first"
+        );
         Err(ValidationError::new("name", why))
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

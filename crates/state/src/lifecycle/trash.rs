@@ -267,7 +267,7 @@ impl Trash {
 
     pub(crate) fn unmovable_files(&self) -> impl Iterator<Item = FileHash> {
         let of_rows = self.entries.values().flat_map(|entry| entry.files.iter().copied());
-        self.items.values().filter_map(|item| item.unmovable_file()).chain(of_rows)
+        self.items.values().flat_map(|item| item.unmovable_files()).chain(of_rows)
     }
 
     fn items_naming(&self, person: &Person) -> Vec<(ItemKey, &TrashItem)> {
@@ -335,7 +335,7 @@ impl Trash {
         let mut files = Vec::new();
         for (_, item) in self.items_naming(person) {
             files.extend(item.resource.audio().map(|(file, _)| file));
-            files.extend(item.unmovable_file());
+            files.extend(item.unmovable_files());
         }
         files
     }

@@ -59,14 +59,16 @@ impl SipLogin {
                 && text.bytes().all(|b| matches!(b, b' '..=b'~') && !matches!(b, b'"' | b'\\'))
         };
         if !is_quotable(&self.username, USERNAME_MAX) || self.username.contains([' ', ':']) {
-            return Some(
-                reason!(BadName as bad_name(most = USERNAME_MAX), "user name is not 1 to {USERNAME_MAX} ASCII characters without spaces, quotes and colons"),
-            );
+            return Some(reason!(
+                BadName as bad_name(most = USERNAME_MAX),
+                "user name is not 1 to {USERNAME_MAX} ASCII characters without spaces, quotes and colons"
+            ));
         }
         if !is_quotable(&self.realm, HOST_MAX) {
-            return Some(
-                reason!(BadName as bad_name(most = HOST_MAX), "realm is not 1 to {HOST_MAX} ASCII characters without quotes"),
-            );
+            return Some(reason!(
+                BadName as bad_name(most = HOST_MAX),
+                "realm is not 1 to {HOST_MAX} ASCII characters without quotes"
+            ));
         }
         if self.secret.is_none() {
             return Some(reason!(Required, "password is missing"));
@@ -146,7 +148,6 @@ impl Extension {
         domain: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
-        self.logins = self.logins.take().or_else(|| former?.logins.clone()).filter(|all| !all.is_empty());
         for login in self.logins.iter_mut().flatten() {
             let stored = former.and_then(|former| former.login(&login.username));
             login.complete(stored, domain, edge)?;

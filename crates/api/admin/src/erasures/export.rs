@@ -221,11 +221,12 @@ fn summary(
     deleted: &[&Extension],
 ) -> Value {
     let settings = |own: &Extension| {
-        json!({"number": own.number, "name": own.name, "email": own.email, "mobile": own.mobile,
-            "teams_number": own.teams_number, "forward": own.forward, "speed_dials": own.speed_dials,
-            "refuses": own.refuses, "voicemail": own.voicemail, "ring_mobile": own.rings_mobile(),
-            "mobile_hours": own.mobile_hours, "forward_except": own.forward_except,
-            "forward_internal": own.forward_internal})
+        let mut shown = own.clone();
+        tandem_state::Record::conceal(&mut shown, tandem_state::config::Audience::Administrator);
+        let mut fields = shown.personal_values();
+        fields.insert("number".to_owned(), json!(own.number));
+        fields.insert("ring_mobile".to_owned(), json!(own.rings_mobile()));
+        Value::Object(fields)
     };
     let (extension, deleted) =
         (held.extension.map(settings), Value::from_iter(deleted.iter().copied().map(settings)));

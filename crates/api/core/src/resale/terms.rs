@@ -33,14 +33,11 @@ impl Customer<'_> {
             account.ok_or_else(|| Problem::invalid("account", "a customer needs an account"))?,
         )?;
         self.check_domain(wanted)?;
-        self.check_hosts(wanted)?;
+        self.check_operators_fields(wanted)?;
         self.check_time_zone(wanted)?;
         self.check_dial_rules(wanted)?;
         self.check_trunks(wanted)?;
         wanted.limits = self.limits(wanted.limits)?;
-        if wanted.shares.is_some() && self.changes(wanted, |tenant| &tenant.shares) {
-            return Err(Problem::invalid("shares", "only your provider can change shares"));
-        }
         wanted.recording = wanted.recording.as_ref().map(|quota| self.recording(quota)).transpose()?;
         Ok(())
     }
@@ -109,19 +106,11 @@ impl Customer<'_> {
         Ok(())
     }
 
-    /// A further host could capture the phones of another tenant. The reseller may send back what it was shown.
-    fn check_hosts(&self, wanted: &Tenant) -> Result<(), Problem> {
+    /// The reseller may send back what it was shown.
+    fn check_operators_fields(&self, wanted: &Tenant) -> Result<(), Problem> {
         let mut shown = self.former.cloned().unwrap_or_default();
         tandem_state::Record::conceal(&mut shown, tandem_state::config::Audience::Administrator);
-        let field = if wanted.domain_aliases.is_some() && wanted.aliases() != shown.aliases() {
-            "domain_aliases"
-        } else if wanted.shared_hosts.is_some() && wanted.shared_hosts() != shown.shared_hosts() {
-            "shared_hosts"
-        } else if wanted.old_provisioning.is_some() && wanted.old_provisioning != shown.old_provisioning {
-            "old_provisioning"
-        } else {
-            return Ok(());
-        };
+        let Some(field) = tandem_state::Record::operators_change(wanted, Some(&shown)) else { return Ok(()) };
         Err(Problem::invalid(field, format!("only your provider can change {field}")))
     }
 

@@ -1,35 +1,11 @@
 //! The changes that the role `support` may make: those that cost no money, and send nothing out of the tenant.
 
 use serde_json::Value;
-use tandem_state::config::{ConfigChange, Kind};
+use tandem_state::config::ConfigChange;
 use tandem_state::numbers::dial_plan::{is_internal, leads_out};
 
 use crate::problem::Problem;
 use crate::session::Session;
-
-/// The fields that support may change: first those that hold no destination, and then those that can.
-fn open_fields(kind: Kind) -> (&'static str, &'static str) {
-    match kind {
-        Kind::Extension => (
-            "name group do_not_disturb one_call refuses unlisted dtmf_fallback",
-            "forward forward_internal speed_dials",
-        ),
-        Kind::Number => ("to caller_name_prefix alert_info", ""),
-        Kind::RingGroup => (
-            "display_name strategy ring timeout ignore_forwarding caller_name_prefix alert_info music",
-            "members overflow",
-        ),
-        Kind::Queue => (
-            "display_name strategy agents wrap_up longest_wait ring places music announce answer_within priority \
-             caller_name_prefix alert_info exit_key message pause_after_misses outcomes survey thresholds",
-            "overflow full unstaffed exit",
-        ),
-        Kind::NightMode => ("active until", ""),
-        Kind::HolidayList => ("display_name country region days except include", ""),
-        Kind::Tenant => ("blocklist", ""),
-        _ => ("", ""),
-    }
-}
 
 /// The texts in a value, each with the name of its field.
 fn texts<'a>(name: &'a str, value: &'a Value) -> Vec<(&'a str, &'a str)> {
@@ -48,8 +24,7 @@ pub fn check_change(session: &Session, change: &ConfigChange) -> Result<(), Prob
     let (Some((owner, stored)), ConfigChange::Put { resource, .. }) = (stored, change) else {
         return Err(Problem::forbidden("the role support can only change a tenant's existing settings"));
     };
-    let (before, after, (plain, with_numbers)) =
-        (stored.fields(), resource.erased().fields(), open_fields(kind));
+    let (before, after, marked) = (stored.fields(), resource.erased().fields(), kind.info().marked);
     let outside = |value: Option<&Value>| {
         let mut all = texts("", value.unwrap_or(&Value::Null));
         all.retain(|(_, to)| {
@@ -59,10 +34,10 @@ pub fn check_change(session: &Session, change: &ConfigChange) -> Result<(), Prob
         Vec::from_iter(all.into_iter().map(|(name, to)| [name, to].map(str::to_owned)))
     };
     for name in before.keys().chain(after.keys()).filter(|name| before.get(*name) != after.get(*name)) {
-        let is_in = |fields: &str| fields.split(' ').any(|open| open == name);
-        let what = match is_in(with_numbers) {
+        let is_in = |fields: &[&str]| fields.contains(&name.as_str());
+        let what = match is_in(marked.support_internal) {
             true if outside(before.get(name)) != outside(after.get(name)) => "an external number in ",
-            false if !is_in(plain) => "",
+            false if !is_in(marked.support) => "",
             _ => continue,
         };
         let detail = format!("the role support cannot change {what}{name}; ask the tenant's administrator");

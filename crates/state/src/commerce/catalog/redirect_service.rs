@@ -102,7 +102,7 @@ impl Resource for RedirectService {
         if is_gdms || !self.password.is_none() { check_secret("password", &self.password) } else { Ok(()) }
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

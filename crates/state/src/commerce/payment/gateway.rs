@@ -119,7 +119,7 @@ impl Resource for PaymentGateway {
         check_prices(&[("minimum", self.minimum)])
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

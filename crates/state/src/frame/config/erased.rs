@@ -8,11 +8,11 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use serde_json::{Map, Value};
-use tandem_encoding::{DecodeError, Reader, Writer};
+use tandem_encoding::{DecodeError, Dialled, Reader, Record, Writer};
 
 use super::resource::*;
 use crate::bounds::excerpt;
-use crate::ids::{ClusterTime, TenantId};
+use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::tables::State;
 
 /// The constants and constructors of a resource type. [`Kind::info`] has one for each.
@@ -140,6 +140,9 @@ erased! {
     fn check_at(&self, apply_version: u16) -> Checked { Resource::check_at(self, apply_version) }
     fn check_owner(&self, is_provider: bool) -> Checked { Resource::check_owner(self, is_provider) }
     fn conceal_from(&mut self, audience: super::Audience) { self.conceal(audience) }
+    fn files(&self) -> Vec<FileHash> { self.marked_files().into_iter().map(FileHash).collect() }
+    fn move_deadlines(&mut self, by_ms: i64) { self.shift_deadlines(by_ms) }
+    fn numbers(&self) -> Vec<(String, Dialled, &String)> { dialled_in(self) }
     fn keep_runtime_fields(&mut self, former: &DynResource) { Resource::keep_runtime_fields(self, former.typed()) }
     fn ends_sessions(&self, now: &DynResource) -> bool { Resource::ends_sessions(self, now.typed()) }
 
@@ -152,7 +155,10 @@ erased! {
     }
 
     fn needs_operator(&self, former: Option<&DynResource>) -> bool {
-        Resource::needs_operator(self, former.map(DynResource::typed))
+        let former = former.map(DynResource::typed);
+        // A reseller's changes to a customer have their own check, in `api`. The marks do not stop a deletion.
+        let is_marked = !Self::IS_TENANT && former.is_some() && self.operators_change(former).is_some();
+        is_marked || Resource::needs_operator(self, former)
     }
 
     fn ends_registrations(&self, now: Option<&DynResource>) -> bool {
@@ -166,6 +172,13 @@ erased! {
     fn with_stored_defaults(&self, state: &State) -> Option<Box<DynResource>> {
         Some(Box::new(Resource::with_stored_defaults(self, state)?))
     }
+}
+
+/// Each number in a `dialled` field, after the field's path.
+fn dialled_in(resource: &impl Record) -> Vec<(String, Dialled, &String)> {
+    let mut found = Vec::new();
+    resource.visit_numbers("", &mut |path, kind, number| found.push((path.to_owned(), kind, number)));
+    found
 }
 
 impl dyn Erased {

@@ -45,13 +45,11 @@ impl State {
 
 /// The files that never move to an object store.
 pub(crate) fn unmovable_files(state: &State) -> impl Iterator<Item = FileHash> {
-    let objects = state.config.objects.values().map(|object| object.hash);
-    objects
-        .chain(state.config.rate_tables.values().map(|table| table.file))
-        .chain(state.config.system_prompts.values().map(|prompt| prompt.hash))
+    let kinds = Kind::ALL.iter().filter(|kind| kind.info().marked.has_files);
+    kinds
+        .flat_map(|kind| state.config.table(*kind).values())
+        .flat_map(|one| one.files())
         .chain(state.speech.transcripts().values().filter_map(|transcript| transcript.file))
-        .chain(state.config.invoices.values().map(|invoice| invoice.document))
-        .chain(state.config.invoices.values().flat_map(|invoice| invoice.pdf.into_iter().chain(invoice.ubl)))
         .chain(state.commerce.ports().values().flat_map(|port| &port.documents).map(|document| document.file))
         .chain(state.commerce.customers().values().filter_map(|customer| customer.cutover?.report))
         .chain(state.bundles.indexes())

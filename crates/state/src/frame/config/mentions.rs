@@ -1,6 +1,9 @@
 //! The fields that hold a number which is looked up only at call time, such as a forward or a BLF key.
 //!
-//! Unlike a [`Reference`], such a *mention* may lead nowhere: the state machine neither checks it nor indexes it.
+//! Unlike a [`Reference`], such a *mention* may lead nowhere: the state machine neither checks it nor indexes it. A
+//! field is marked `dialled`. The functions below are for fields whose meaning depends on another field.
+
+use tandem_encoding::Dialled;
 
 use crate::config::*;
 use crate::ids::TenantId;
@@ -79,30 +82,45 @@ macro_rules! with_mentions {
     ($($type:ident $of:ident,)*) => {
         /// The mentions of all resources of a tenant.
         pub(super) fn of_tenant(state: &State, tenant: TenantId) -> impl Iterator<Item = Mention<'_>> {
-            std::iter::empty()$(.chain(state.all_of::<$type>(tenant).flat_map($of)))*
+            let kinds = Kind::ALL.iter().filter(|kind| kind.info().marked.has_numbers);
+            let owned = kinds.flat_map(move |kind| state.config().owned_by(*kind, tenant));
+            let marked = owned.flat_map(|one| of_marks(&**one));
+            marked$(.chain(state.all_of::<$type>(tenant).flat_map($of)))*
         }
 
         /// The mentions of one resource.
         pub(super) fn of_resource(resource: &AnyResource) -> Vec<Mention<'_>> {
-            match resource {
+            let others = match resource {
                 $(AnyResource::$type(one) => $of(one),)*
                 AnyResource::User(user) => of_user(user),
                 _ => Vec::new(),
-            }
+            };
+            of_marks(resource.erased()).chain(others).collect()
         }
     };
 }
 
 with_mentions! {
-    Extension of_extension,
-    Conference of_conference,
-    SharedMailbox of_mailbox,
+
     Callflow of_callflow,
     RingGroup of_ring_group,
     Queue of_queue,
     Device of_device,
     KeyProfile of_key_profile,
     ScheduledCall of_scheduled_call,
+}
+
+fn of_marks(holder: &DynResource) -> impl Iterator<Item = Mention<'_>> {
+    let numbers =
+        holder.numbers().into_iter().filter(|(.., number)| !["", VOICEMAIL].contains(&number.as_str()));
+    numbers.map(|(field, kind, number)| {
+        let expected = match kind {
+            Dialled::Destination => Expected::Destination,
+            Dialled::Extension => Expected::Extension,
+            Dialled::Identity => Expected::Identity,
+        };
+        Mention { kind: holder.kind(), key: holder.key(), field, number, expected }
+    })
 }
 
 /// Collects the mentions of one resource.
@@ -128,46 +146,6 @@ impl<'a, T: ResourceTable> Fields<'a, T> {
             self.found.push(Mention { kind, key, field: field.to_owned(), number, expected });
         }
     }
-}
-
-fn of_extension(extension: &Extension) -> Vec<Mention<'_>> {
-    let mut fields = Fields::of(extension);
-    for (field, rules) in [("forward", &extension.forward), ("forward_internal", &extension.forward_internal)]
-    {
-        let Some(Forward { always, busy, no_answer, unreachable, .. }) = rules.as_deref() else { continue };
-        let all =
-            [("always", always), ("busy", busy), ("no_answer", no_answer), ("unreachable", unreachable)];
-        for (condition, to) in all.into_iter().filter(|(_, to)| to.as_str() != VOICEMAIL) {
-            fields.add(&format!("{field}.{condition}"), Expected::Destination, [to]);
-        }
-    }
-    for (key, to) in &extension.speed_dials {
-        fields.add(&format!("speed_dials.{key}"), Expected::Destination, [to]);
-    }
-    fields.add("pbx.when_down", Expected::Destination, extension.pbx.iter().map(|pbx| &pbx.when_down));
-    fields.add(
-        "voicemail.reception",
-        Expected::Destination,
-        extension.voicemail.iter().map(|own| &own.reception),
-    );
-    fields.add("caller_id", Expected::Identity, [&extension.caller_id]);
-    fields.add("refuses", Expected::Identity, &extension.refuses);
-    fields.add("forward_except", Expected::Identity, extension.forward_except.iter().flatten());
-    let exempt = extension.calendar.iter().flat_map(|calendar| &calendar.except);
-    fields.add("calendar.except", Expected::Identity, exempt);
-    fields.found
-}
-
-fn of_mailbox(mailbox: &SharedMailbox) -> Vec<Mention<'_>> {
-    let mut fields = Fields::of(mailbox);
-    fields.add("reception", Expected::Destination, [&mailbox.reception]);
-    fields.found
-}
-
-fn of_conference(room: &Conference) -> Vec<Mention<'_>> {
-    let mut fields = Fields::of(room);
-    fields.add("calls", Expected::Destination, &room.calls);
-    fields.found
 }
 
 fn of_callflow(flow: &Callflow) -> Vec<Mention<'_>> {
@@ -206,7 +184,7 @@ fn of_queue(queue: &Queue) -> Vec<Mention<'_>> {
 
 fn of_device(device: &Device) -> Vec<Mention<'_>> {
     let mut fields = Fields::of(device);
-    fields.add("keys", Expected::Extension, &device.keys);
+
     fields.add_keys("function_keys", device.own_keys());
     fields.found
 }

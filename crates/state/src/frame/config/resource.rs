@@ -262,7 +262,7 @@ pub trait Resource:
         false
     }
 
-    /// Whether only an operator may make this change to the stored version.
+    /// Whether only an operator may make this change to the stored version, apart from the fields `for_operators`.
     fn needs_operator(&self, _former: Option<&Self>) -> bool {
         false
     }
@@ -280,8 +280,19 @@ pub trait Resource:
         Ok(())
     }
 
-    /// Converts submitted values to their stored form. Passwords are hashed, and omitted secrets are kept or generated.
+    /// Converts a submitted resource to its stored form. A type has marks and [`Resource::prepare`] for that.
     fn complete(
+        &mut self,
+        former: Option<&Self>,
+        domain: &str,
+        edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
+        self.keep_omitted(former);
+        self.prepare(former, domain, edge)
+    }
+
+    /// Runs once the `kept` fields are filled in. Passwords are hashed, and omitted secrets are kept or generated.
+    fn prepare(
         &mut self,
         _former: Option<&Self>,
         _domain: &str,
@@ -624,6 +635,9 @@ pub(crate) fn check_prefixes(prefixes: &[String]) -> Result<(), ValidationError>
     }
     Err(ValidationError::new(
         "prefixes",
-        reason!(BadList as expects(example = "+44"), "must be at most 1000 prefixes of '+' and digits, such as {example}"),
+        reason!(
+            BadList as expects(example = "+44"),
+            "must be at most 1000 prefixes of '+' and digits, such as {example}"
+        ),
     ))
 }

@@ -2,15 +2,21 @@
 
 use std::sync::Arc;
 
-use super::{Common, ResourceTable, Rows};
+use super::{Common, Kind, ResourceTable, Rows};
 use crate::tenants::PinFailures;
 
 impl Common {
     /// `self.time` is the time after the step.
     pub(crate) fn shift_resources(&mut self, by_ms: i64) {
         let (now, config) = (self.time, &mut self.config);
-        shift_if(&mut config.watches, by_ms, |_| true);
-        shift_if(&mut config.appointments, by_ms, |_| true);
+        for kind in Kind::ALL.iter().filter(|kind| kind.info().marked.has_deadlines) {
+            let rows = config.table_mut(*kind);
+            for (key, row) in &rows.clone() {
+                let mut row = row.boxed();
+                row.move_deadlines(by_ms);
+                rows.insert(key.clone(), row.into());
+            }
+        }
         if by_ms >= 0 {
             return;
         }

@@ -79,7 +79,12 @@ fn check_values<'a>(
     let is_bad = |(name, value): &(&String, &String)| {
         name.len() > NAME_MAX || value.len() > VALUE_BYTES_MAX || value.chars().any(char::is_control)
     };
-    let why = |name| reason!(BadFormat as too_long(most = VALUE_BYTES_MAX), "has {name:?}, which must be one line of at most {VALUE_BYTES_MAX} bytes");
+    let why = |name| {
+        reason!(
+            BadFormat as too_long(most = VALUE_BYTES_MAX),
+            "has {name:?}, which must be one line of at most {VALUE_BYTES_MAX} bytes"
+        )
+    };
     values.find(is_bad).map_or(Ok(()), |(name, _)| Err(ValidationError::new(field, why(excerpt(name)))))
 }
 
@@ -114,7 +119,7 @@ impl Resource for Crm {
         check_values("secrets", self.secrets.iter().map(|(name, secret)| (name, &secret.0)))
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,
@@ -138,7 +143,10 @@ impl Resource for Crm {
         if state.all_of::<Crm>(tenant).filter(|other| other.name != self.name).count() < CRMS_PER_TENANT_MAX {
             return Ok(());
         }
-        let why = reason!(TooMany as limit_reached(most = CRMS_PER_TENANT_MAX), "is one too many: a tenant can have {CRMS_PER_TENANT_MAX} CRMs; remove one first");
+        let why = reason!(
+            TooMany as limit_reached(most = CRMS_PER_TENANT_MAX),
+            "is one too many: a tenant can have {CRMS_PER_TENANT_MAX} CRMs; remove one first"
+        );
         Err(ValidationError::new("name", why))
     }
 

@@ -99,11 +99,19 @@ impl Contact {
 
     fn check_numbers(&self) -> Result<(), ValidationError> {
         if !(1..=NUMBERS_PER_CONTACT_MAX).contains(&self.numbers.len()) {
-            let why = reason!(BadList as bad_number_count(most = NUMBERS_PER_CONTACT_MAX), "must have 1 to {NUMBERS_PER_CONTACT_MAX} phone numbers");
+            let why = reason!(
+                BadList as bad_number_count(most = NUMBERS_PER_CONTACT_MAX),
+                "must have 1 to {NUMBERS_PER_CONTACT_MAX} phone numbers"
+            );
             return Err(ValidationError::new("numbers", why));
         }
         let bad = self.numbers.iter().find(|one| !ContactNumber::is_valid(&one.number));
-        let why = |number: String| reason!(BadNumber as bad_value(value = number, example = "+44 20 7946 0321"), "has {number:?}, which is no phone number; write it like {example}");
+        let why = |number: String| {
+            reason!(
+                BadNumber as bad_value(value = number, example = "+44 20 7946 0321"),
+                "has {number:?}, which is no phone number; write it like {example}"
+            )
+        };
         bad.map_or(Ok(()), |one| Err(ValidationError::new("numbers", why(excerpt(&one.number)))))
     }
 }
@@ -131,7 +139,7 @@ impl Resource for Contact {
         if self.email.is_empty() { Ok(()) } else { check_email("email", &self.email) }
     }
 
-    fn complete(&mut self, _: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+    fn prepare(&mut self, _: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
         (self.name, self.company) = (self.name.trim().to_owned(), self.company.trim().to_owned());
         self.numbers.iter_mut().for_each(|one| one.number = ContactNumber::plain(&one.number));
         Ok(())
@@ -142,7 +150,10 @@ impl Resource for Contact {
         if book.is_none_or(|book| book.len() < CONTACTS_PER_TENANT_MAX || book.contains_key(&self.id)) {
             return Ok(());
         }
-        let why = reason!(TooMany as limit_reached(most = CONTACTS_PER_TENANT_MAX), "is one too many: a phone book holds {CONTACTS_PER_TENANT_MAX} contacts; remove some");
+        let why = reason!(
+            TooMany as limit_reached(most = CONTACTS_PER_TENANT_MAX),
+            "is one too many: a phone book holds {CONTACTS_PER_TENANT_MAX} contacts; remove some"
+        );
         Err(ValidationError::new("id", why))
     }
 }

@@ -112,6 +112,7 @@ pub struct ObjectStore {
     /// Checksum. A bucket with a default Object Lock retention needs one. Default: `none`. If omitted, the stored value
     /// stays. Example: `"crc64nvme"`.
     #[n(340, since = 5)]
+    #[field(kept(only = |one| *one != UploadChecksum::None))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checksum: Option<UploadChecksum>,
     /// Move history after. With `files: move`, the age at which a closed month of CDRs, events, audit records, ledger
@@ -182,7 +183,10 @@ impl ObjectStore {
 
     /// Validates the fields that a connection needs.
     pub fn check_access(&self) -> Result<(), ValidationError> {
-        let example = reason!(BadUrl as expects(example = "https://s3.eu-central-1.amazonaws.com"), "must be an endpoint such as {example}");
+        let example = reason!(
+            BadUrl as expects(example = "https://s3.eu-central-1.amazonaws.com"),
+            "must be an endpoint such as {example}"
+        );
         let is_plain = self.url.bytes().all(|b| b.is_ascii_alphanumeric() || b":/._-[]".contains(&b));
         require("url", !self.url.is_empty() && is_plain, example)?;
         check_url("url", &self.url)?;
@@ -196,7 +200,10 @@ impl ObjectStore {
         require(
             "prefix",
             fits,
-            reason!(BadName as expects(example = "tandem/production"), "must be a folder such as {example}: letters, digits, '.', '_' and '-'"),
+            reason!(
+                BadName as expects(example = "tandem/production"),
+                "must be a folder such as {example}: letters, digits, '.', '_' and '-'"
+            ),
         )?;
         require(
             "region",
@@ -222,8 +229,11 @@ impl ObjectStore {
         let passphrase = &self.backup_passphrase.0;
         let fits = passphrase.chars().count() >= PASSPHRASE_MIN && passphrase.len() <= 512;
         let is_unused = passphrase.is_empty() && self.backup_interval.is_none();
-        let why = reason!(BadFormat as bad_line(least = 12, most = 512), "needs {least} to {most} characters, because it encrypts the backups (an export has it with \
-                 --with-secrets)");
+        let why = reason!(
+            BadFormat as bad_line(least = 12, most = 512),
+            "needs {least} to {most} characters, because it encrypts the backups (an export has it with \
+             --with-secrets)"
+        );
         require("backup_passphrase", fits || is_unused, why)?;
         let Some(Span(interval)) = self.backup_interval else { return Ok(()) };
         require(
@@ -369,7 +379,7 @@ impl Resource for ObjectStore {
         self.check_repointing(state)
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,
@@ -378,7 +388,6 @@ impl Resource for ObjectStore {
         let same = former.filter(|former| former.url == self.url);
         keep_secret(&mut self.secret_access_key, same.map(|former| &former.secret_access_key));
         keep_secret(&mut self.backup_passphrase, former.map(|former| &former.backup_passphrase));
-        self.checksum = self.checksum.or_else(|| former?.checksum).filter(|one| *one != UploadChecksum::None);
         Ok(())
     }
 }

@@ -186,7 +186,7 @@ impl Resource for PushService {
         Ok(())
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

@@ -180,7 +180,10 @@ impl SmsGateway {
         ensure(
             has_account,
             "account",
-            reason!(BadFormat as bad_name(most = 64), "must be the system ID: 1 to {most} ASCII characters without spaces"),
+            reason!(
+                BadFormat as bad_name(most = 64),
+                "must be the system ID: 1 to {most} ASCII characters without spaces"
+            ),
         )?;
         ensure(
             is_plain(&self.system_type),
@@ -191,7 +194,10 @@ impl SmsGateway {
         ensure(
             self.ca.is_empty() || is_pem,
             "ca",
-            reason!(BadCertificate as too_large(most = 16, unit = "KB"), "must be a PEM certificate of at most {most} {unit}"),
+            reason!(
+                BadCertificate as too_large(most = 16, unit = "KB"),
+                "must be a PEM certificate of at most {most} {unit}"
+            ),
         )
     }
 
@@ -263,7 +269,7 @@ impl Resource for SmsGateway {
         )
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

@@ -118,7 +118,10 @@ impl Resource for SpeechService {
         if self.url.is_empty() {
             return Err(ValidationError::new(
                 "url",
-                reason!(Required as expects(example = "https://api.openai.com/v1"), "is missing: give one such as {example}"),
+                reason!(
+                    Required as expects(example = "https://api.openai.com/v1"),
+                    "is missing: give one such as {example}"
+                ),
             ));
         }
         check_url("url", &self.url)?;
@@ -128,7 +131,10 @@ impl Resource for SpeechService {
         if !(100..=30_000).contains(&self.say_timeout.0) {
             return Err(ValidationError::new(
                 "say_timeout",
-                reason!(OutOfRange as out_of_range(least = "100ms", most = "30s"), "must be between {least} and {most}"),
+                reason!(
+                    OutOfRange as out_of_range(least = "100ms", most = "30s"),
+                    "must be between {least} and {most}"
+                ),
             ));
         }
         if self.mail_wait.0 > 600_000 {
@@ -140,7 +146,7 @@ impl Resource for SpeechService {
         if self.api_key.is_none() { Ok(()) } else { check_secret("api_key", &self.api_key) }
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

@@ -47,11 +47,6 @@ impl SpeechSettings {
         Reference { kind: Kind::SpeechService, key: self.service.clone() }
     }
 
-    /// The settings to store. Omitted ones stay, and empty ones turn speech off.
-    pub(crate) fn completed(given: Option<Box<Self>>, former: Option<&Self>) -> Option<Box<Self>> {
-        given.or_else(|| former.cloned().map(Box::new)).filter(|settings| **settings != Self::default())
-    }
-
     pub fn voice_at<'a>(&'a self, service: &'a SpeechService) -> &'a str {
         if self.voice.is_empty() { &service.voice } else { &self.voice }
     }

@@ -267,7 +267,7 @@ impl Resource for StirShaken {
         )
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

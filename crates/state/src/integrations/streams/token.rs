@@ -42,11 +42,14 @@ impl Resource for StreamToken {
         if (16..=128).contains(&secret.len()) && secret.bytes().all(|b| b.is_ascii_graphic()) {
             return Ok(());
         }
-        let why = reason!(BadFormat as bad_word(least = 16, most = 128), "needs {least} to {most} characters without spaces (an export has secrets with --with-secrets)");
+        let why = reason!(
+            BadFormat as bad_word(least = 16, most = 128),
+            "needs {least} to {most} characters without spaces (an export has secrets with --with-secrets)"
+        );
         Err(ValidationError::new("secret", why))
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

@@ -1,5 +1,7 @@
 //! Finds and removes one person's rows in the state.
 
+use tandem_encoding::Record;
+
 use super::{Addresses, Person};
 use crate::apply::{ApplyStep, Publication};
 use crate::calls::{Calls, Party};
@@ -85,23 +87,9 @@ fn removals<T: ResourceTable>(tenant: &str, rows: &[&T]) -> impl Iterator<Item =
 
 /// The extension stays in service, because DIDs, queues and phones refer to it.
 pub(crate) fn without_person(extension: &Extension) -> Extension {
-    let (name, email, mobile, teams_number, forward, calendar, speed_dials, refuses) = Default::default();
-    Extension {
-        name,
-        email,
-        mobile,
-        teams_number,
-        forward,
-        calendar,
-        speed_dials,
-        refuses,
-        voicemail: None,
-        ring_mobile: None,
-        mobile_hours: None,
-        forward_except: None,
-        forward_internal: None,
-        ..extension.clone()
-    }
+    let mut blank = extension.clone();
+    blank.erase_personal();
+    blank
 }
 
 impl Common {

@@ -178,12 +178,9 @@ impl TrashItem {
         }
     }
 
-    pub(super) fn unmovable_file(&self) -> Option<FileHash> {
-        match &self.resource {
-            DeletedResource::Object(object) => Some(object.hash),
-            DeletedResource::RateTable(table) => Some(table.file),
-            _ => self.transcript.as_ref().and_then(|transcript| transcript.file),
-        }
+    pub(super) fn unmovable_files(&self) -> impl Iterator<Item = FileHash> {
+        let transcript = self.transcript.as_ref().and_then(|transcript| transcript.file);
+        self.resource.erased().files().into_iter().chain(transcript)
     }
 
     /// The retention rule of a message and the time from which it counts, or the deadline of a recording.

@@ -8,7 +8,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::CounterpartError;
-use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name};
+use crate::config::{Kind, LiveField, Reference, Resource, ValidationError, check_name};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -24,6 +24,7 @@ pub struct Callflow {
     /// Display name. The name that the console shows, up to 128 bytes. Without one, it is `name`. If omitted, it keeps
     /// its value; an empty string removes it. Example: `"Front Desk"`.
     #[n(160, since = 5)]
+    #[field(kept(by = crate::names::complete))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub display_name: Option<String>,
     /// First step. The name of the step at which a call enters the flow. Example: `"greet"`.
@@ -63,19 +64,6 @@ impl Resource for Callflow {
 
     fn key(&self) -> &str {
         &self.name
-    }
-
-    fn complete(
-        &mut self,
-        former: Option<&Self>,
-        _: &str,
-        _: &dyn ResourceEnv,
-    ) -> Result<(), ValidationError> {
-        crate::names::complete(
-            &mut self.display_name,
-            former.and_then(|former| former.display_name.as_ref()),
-        );
-        Ok(())
     }
 
     fn check(&self) -> Result<(), ValidationError> {

@@ -6,7 +6,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::INNER_NETWORKS_MAX;
-use crate::config::{Resource, ResourceEnv, ValidationError, check_name};
+use crate::config::{Resource, ValidationError, check_name};
 use crate::trunks::trunk::Network;
 
 const TENANTS_MAX: usize = 100;
@@ -36,11 +36,13 @@ pub struct InnerNetwork {
     /// Purpose. The requests that may reach the network. Default: `all`. If omitted, the stored value stays.
     /// Example: `"tenants"`.
     #[n(340, since = 5)]
+    #[field(kept(only = |one| *one != InnerPurpose::All))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub purpose: Option<InnerPurpose>,
     /// Tenants. Opens the network only to the URLs of these tenants, up to 100. An empty list stands for all tenants.
     /// If omitted, the stored list stays. Example: `["acme"]`.
     #[n(341, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenants: Option<Vec<String>>,
 }
@@ -74,20 +76,6 @@ impl Resource for InnerNetwork {
             return Err(ValidationError::new("tenants", why));
         }
         self.tenants().iter().try_for_each(|name| check_name("tenants", name))
-    }
-
-    /// A client that does not know the limits must not remove them.
-    fn complete(
-        &mut self,
-        former: Option<&Self>,
-        _: &str,
-        _: &dyn ResourceEnv,
-    ) -> Result<(), ValidationError> {
-        let purpose = self.purpose.or_else(|| former?.purpose);
-        let tenants = self.tenants.take().or_else(|| former?.tenants.clone());
-        self.purpose = purpose.filter(|purpose| *purpose != InnerPurpose::All);
-        self.tenants = tenants.filter(|names| !names.is_empty());
-        Ok(())
     }
 }
 

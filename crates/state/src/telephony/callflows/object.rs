@@ -25,6 +25,7 @@ pub struct Object {
     /// Content hash. The SHA-256 of the content, as 64 hexadecimal digits.
     /// Example: `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     #[n(2)]
+    #[field(file)]
     #[schema(value_type = String)]
     pub hash: FileHash,
     /// Size. The length of the content in bytes. Example: `48044`.

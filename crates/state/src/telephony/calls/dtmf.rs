@@ -15,10 +15,3 @@ pub enum DtmfFallback {
     #[n(2)]
     Inband,
 }
-
-impl DtmfFallback {
-    /// An omitted setting keeps the former one, and the default is not stored.
-    pub(crate) fn complete(given: Option<Self>, former: Option<Self>) -> Option<Self> {
-        given.or(former).filter(|mode| *mode != DtmfFallback::Info)
-    }
-}

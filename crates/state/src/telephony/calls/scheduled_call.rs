@@ -49,6 +49,7 @@ pub struct ScheduledCall {
     pub tries: u32,
     /// When a node was last instructed to place the call. A time in the future holds the call back after a restore.
     #[n(7)]
+    #[field(deadline)]
     #[serde(skip)]
     pub dispatched_at: Option<ClusterTime>,
     /// The active call, once it exists.
@@ -57,6 +58,7 @@ pub struct ScheduledCall {
     pub call: Option<CallId>,
     /// Set for a queue callback.
     #[n(9)]
+    #[field(deadline)]
     #[serde(skip)]
     pub callback: Option<Box<Callback>>,
     /// Whether a conference dials out to this party.
@@ -195,9 +197,9 @@ impl Resource for ScheduledCall {
         }
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
-        _former: Option<&ScheduledCall>,
+        _: Option<&ScheduledCall>,
         _domain: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
@@ -234,7 +236,11 @@ impl Resource for ScheduledCall {
             (all + 1, own + usize::from(other.concerns_extension(self.calling_extension())))
         });
         if own >= PER_EXTENSION_MAX || all >= PER_TENANT_MAX {
-            let why = reason!(TooMany as scheduled_calls_limit(per_extension = PER_EXTENSION_MAX, per_tenant = PER_TENANT_MAX), "exceeds the limit: an extension can have {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}", was = "is one too many: an extension has {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}");
+            let why = reason!(
+                TooMany as scheduled_calls_limit(per_extension = PER_EXTENSION_MAX, per_tenant = PER_TENANT_MAX),
+                "exceeds the limit: an extension can have {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}",
+                was = "is one too many: an extension has {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}"
+            );
             return Err(ValidationError::new("id", why));
         }
         match state.is_emergency(tenant, &self.calls) {

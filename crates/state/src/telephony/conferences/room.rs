@@ -6,9 +6,7 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::{
-    Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name, is_number,
-};
+use crate::config::{Kind, LiveField, Reference, Resource, ValidationError, check_name, is_number};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 use crate::tenants::PinFailures;
@@ -26,6 +24,7 @@ pub struct Conference {
     /// Display name. The name that the console shows, up to 128 bytes. Without one, it is `name`. If omitted, it keeps
     /// its value; an empty string removes it. Example: `"Board Room"`.
     #[n(160, since = 5)]
+    #[field(kept(by = crate::names::complete))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub display_name: Option<String>,
     /// Participant PIN. 4 to 12 digits that a caller must enter to join. If empty, callers join without a PIN.
@@ -62,6 +61,7 @@ pub struct Conference {
     /// numbers are called only if that participant is an extension, which pays for them. Emergency numbers are not
     /// allowed. Example: `["102","+442079460123"]`.
     #[n(9)]
+    #[field(dialled = Destination)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub calls: Vec<String>,
     /// Paging group. The phones in `calls` answer automatically and hear only the first participant, until that
@@ -150,19 +150,6 @@ impl Resource for Conference {
         &self.name
     }
 
-    fn complete(
-        &mut self,
-        former: Option<&Self>,
-        _: &str,
-        _: &dyn ResourceEnv,
-    ) -> Result<(), ValidationError> {
-        crate::names::complete(
-            &mut self.display_name,
-            former.and_then(|former| former.display_name.as_ref()),
-        );
-        Ok(())
-    }
-
     fn check(&self) -> Result<(), ValidationError> {
         crate::names::check(self.display_name.as_deref())?;
         check_name("name", &self.name)?;
@@ -201,7 +188,11 @@ impl Resource for Conference {
         if self.calls.len() > DIAL_OUT_MAX || !self.calls.iter().all(|number| is_number(number)) {
             return Err(ValidationError::new(
                 "calls",
-                reason!(BadList as bad_numbers(most = DIAL_OUT_MAX), "must be at most {DIAL_OUT_MAX} numbers", was = "are not up to {DIAL_OUT_MAX} numbers"),
+                reason!(
+                    BadList as bad_numbers(most = DIAL_OUT_MAX),
+                    "must be at most {DIAL_OUT_MAX} numbers",
+                    was = "are not up to {DIAL_OUT_MAX} numbers"
+                ),
             ));
         }
         if !(2..=MEMBERS_MAX).contains(&self.members) {

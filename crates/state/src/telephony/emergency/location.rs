@@ -29,6 +29,7 @@ pub struct Location {
     /// Display name. The name that the console and e-mails show, up to 128 bytes. Without one, it is `name`. If
     /// omitted, it keeps its value; an empty string removes it. Example: `"Leeds Office"`.
     #[n(160)]
+    #[field(kept(by = crate::names::complete))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub display_name: Option<String>,
     /// Callback number. The DID of the tenant that emergency calls from here present. For an hour after such a call, it
@@ -50,6 +51,7 @@ pub struct Location {
     /// Street in parts. The street as carriers get it with the call. Without it, Tandem looks for the house number in
     /// the address. If omitted, it keeps its value while the address stays the same; an empty object removes it.
     #[n(6, since = 6)]
+    #[field(kept(in_prepare))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub street_parts: Option<StreetParts>,
 }
@@ -66,11 +68,6 @@ impl Location {
     }
 }
 
-/// An omitted field keeps its stored value, and an empty string removes that.
-pub(crate) fn complete_name(field: &mut Option<String>, former: Option<&String>) {
-    *field = field.take().or_else(|| former.cloned()).filter(|name| !name.is_empty());
-}
-
 impl Resource for Location {
     const NOUN: &'static str = "location";
     const KEY: &'static str = "name";
@@ -81,16 +78,12 @@ impl Resource for Location {
         &self.name
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,
         _: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
-        crate::names::complete(
-            &mut self.display_name,
-            former.and_then(|former| former.display_name.as_ref()),
-        );
         let kept = former
             .filter(|former| former.address == self.address)
             .and_then(|former| former.street_parts.clone());
@@ -132,7 +125,10 @@ impl Resource for Location {
         if others.count() >= PER_TENANT_MAX {
             return Err(ValidationError::new(
                 "name",
-                reason!(TooMany as limit_reached(most = PER_TENANT_MAX), "exceeds the {PER_TENANT_MAX} locations of a tenant"),
+                reason!(
+                    TooMany as limit_reached(most = PER_TENANT_MAX),
+                    "exceeds the {PER_TENANT_MAX} locations of a tenant"
+                ),
             ));
         }
         Ok(())

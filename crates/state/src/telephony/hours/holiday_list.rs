@@ -32,30 +32,36 @@ pub struct HolidayList {
     pub name: String,
     /// Display name. The name that people see. If empty, they see `name`. Example: `"Bank holidays"`.
     #[n(2)]
+    #[field(kept(by = crate::names::complete), support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub display_name: Option<String>,
     /// Country. The ISO 3166-1 code of the country whose public holidays the list includes. `GET /v1/public-holidays`
     /// lists the countries. Example: `"GB"`.
     #[n(3)]
+    #[field(support)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub country: String,
     /// Region. A state or other part of `country`. If omitted, only the holidays of the whole country apply.
     /// Example: `"ENG"`.
     #[n(4)]
+    #[field(support)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub region: String,
     /// Exceptions. The names of the public holidays on which the business is open. Each also covers its substitute day.
     /// Example: `["Good Friday"]`.
     #[n(5)]
+    #[field(support)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub except: Vec<String>,
     /// Own holidays. Up to 200 further days or ranges of days.
     /// Example: `[{"name": "Winter break", "date": "12-24", "until": "01-02"}]`.
     #[n(6)]
+    #[field(support)]
     pub days: Vec<ClosedDays>,
     /// Optional holidays. The names of a US state's own days on which the business closes. It stays open on the others.
     /// Example: `["Friday After Thanksgiving"]`.
     #[n(7, since = 6)]
+    #[field(support)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub include: Vec<String>,
 }
@@ -97,7 +103,11 @@ impl ClosedDays {
         check_line("days", &self.name)?;
         let parse = |text: &str| {
             DateRule::parse(text).filter(|_| text.len() <= NAME_MAX).ok_or_else(|| {
-                let why = reason!(BadFormat as bad_value(value = excerpt(text), example = "2027-03-26"), "{value:?} is not a date such as {example}, 12-25, \"fourth Thursday of November\" or \"Easter +1\"");
+                let why = reason!(
+                    BadFormat as bad_value(value = excerpt(text), example = "2027-03-26"),
+                    "{value:?} is not a date such as {example}, 12-25, \"fourth Thursday of November\" or \"Easter \
+                     +1\""
+                );
                 ValidationError::new("days", why)
             })
         };
@@ -107,7 +117,10 @@ impl ClosedDays {
         }
         let last = parse(&self.until)?;
         if matches!((first, last), (DateRule::Once(start), DateRule::Once(end)) if end < start) {
-            let why = reason!(OutOfRange as ends_before_start(last = self.until, first = self.date), "the last day {last} is before the first day {first}");
+            let why = reason!(
+                OutOfRange as ends_before_start(last = self.until, first = self.date),
+                "the last day {last} is before the first day {first}"
+            );
             return Err(ValidationError::new("days", why));
         }
         // A recurring range that is empty in seven years in a row is a mistake.
@@ -120,8 +133,11 @@ impl ClosedDays {
     }
 
     fn not_a_range(&self) -> ValidationError {
-        let why = reason!(OutOfRange as bad_day_range(first = self.date, last = self.until), "{first} to {last} is not a range: both ends must recur alike, with the last day after the \
-                 first, and at most a year (300 days if yearly, 21 if monthly) between them");
+        let why = reason!(
+            OutOfRange as bad_day_range(first = self.date, last = self.until),
+            "{first} to {last} is not a range: both ends must recur alike, with the last day after the first, and \
+             at most a year (300 days if yearly, 21 if monthly) between them"
+        );
         ValidationError::new("days", why)
     }
 
@@ -281,13 +297,12 @@ impl Resource for HolidayList {
         self.days.iter().find(|days| is_refused(days)).map_or(Ok(()), |days| Err(days.not_a_range()))
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,
         _: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
-        names::complete(&mut self.display_name, former.and_then(|former| former.display_name.as_ref()));
         self.country.make_ascii_uppercase();
         // An apply file that was valid stays so after an upgrade.
         let is_same = |former: &Self| {

@@ -31,6 +31,7 @@ pub struct NightMode {
     pub name: String,
     /// Display name. The name that people see. If empty, they see `name`. Example: `"Close early"`.
     #[n(2)]
+    #[field(kept(by = crate::names::complete))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub display_name: Option<String>,
     /// Feature code. `*` and 2 to 8 digits that no other feature code has. Dialling it toggles the night mode, and a BLF
@@ -50,10 +51,12 @@ pub struct NightMode {
     pub auto_off: String,
     /// Active. Whether the night mode is on. If omitted, it keeps its state; a new one is off.
     #[n(6)]
+    #[field(support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub active: Option<bool>,
     /// End. When the active night mode switches itself off, as an RFC 3339 time. If null, it stays on.
     #[n(7)]
+    #[field(support)]
     #[serde(
         serialize_with = "write_time",
         deserialize_with = "read_time",
@@ -164,13 +167,12 @@ impl Resource for NightMode {
         Ok(())
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
-        names::complete(&mut self.display_name, former.and_then(|former| former.display_name.as_ref()));
         if self.active.is_none() && self.until.is_some() {
             return Err(ValidationError::new(
                 "until",

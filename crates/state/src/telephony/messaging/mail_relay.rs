@@ -167,7 +167,7 @@ impl Resource for MailRelay {
         self.auth.as_ref().map_or(Ok(()), Login::check)
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&MailRelay>,
         _domain: &str,

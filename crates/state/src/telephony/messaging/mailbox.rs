@@ -39,7 +39,7 @@ pub struct SharedMailbox {
     /// PIN. 4 to 12 digits that open the mailbox from any phone. If omitted, an existing mailbox keeps its PIN; an empty
     /// string removes it. A new PIN clears a lockout. Example: `"258046"`.
     #[n(3)]
-    #[field(secret)]
+    #[field(secret, kept(even_empty))]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(write_only, value_type = Option<String>)]
     pub pin: Option<Secret>,
@@ -52,6 +52,7 @@ pub struct SharedMailbox {
     /// Reception. The number that a caller reaches by pressing 0 during the greeting. If empty, it is the tenant's
     /// internal number `0`, if there is one. Example: `"102"`.
     #[n(6)]
+    #[field(dialled = Destination)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reception: String,
     /// Remote access. A PSTN caller can open the mailbox with its PIN, which must not be easy to guess.
@@ -84,6 +85,7 @@ pub struct MailboxSettings {
     /// Reception. The number that a caller reaches by pressing 0 during the greeting. If empty, it is the tenant's
     /// internal number `0`, if there is one. Example: `"102"`.
     #[n(2)]
+    #[field(dialled = Destination)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reception: String,
     /// Remote access. A PSTN caller can open the mailbox with the extension's `pin`, which must not be easy to
@@ -219,7 +221,10 @@ impl Resource for SharedMailbox {
             ));
         }
         if self.name.len() > DISPLAY_NAME_MAX || self.name.chars().any(char::is_control) {
-            let why = reason!(BadFormat as too_long(most = DISPLAY_NAME_MAX), "is not a line of up to {DISPLAY_NAME_MAX} bytes");
+            let why = reason!(
+                BadFormat as too_long(most = DISPLAY_NAME_MAX),
+                "is not a line of up to {DISPLAY_NAME_MAX} bytes"
+            );
             return Err(ValidationError::new("name", why));
         }
         if self.members.len() > MEMBERS_MAX {
@@ -239,13 +244,12 @@ impl Resource for SharedMailbox {
         profile.check(&self.emails, ["emails", "reception"])
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
-        former: Option<&SharedMailbox>,
+        _: Option<&SharedMailbox>,
         _: &str,
         _: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
-        self.pin = self.pin.take().or_else(|| former?.pin.clone());
         self.members.sort();
         self.members.dedup();
         Ok(())

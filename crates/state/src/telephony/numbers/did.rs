@@ -10,7 +10,6 @@ use crate::config::{
     Kind, LiveField, PostalAddress, ProductKind, Reference, Resource, ResourceEnv, ValidationError,
     check_e164,
 };
-use crate::emergency::location::complete_name;
 use crate::emergency::numbers::check_not_emergency;
 use crate::ids::TenantId;
 use crate::numbers::legacy;
@@ -26,31 +25,37 @@ pub struct Number {
     pub number: String,
     /// Destination. The extension, ring group, call flow, queue or conference room that receives the number's calls.
     #[n(2)]
+    #[field(support)]
     pub to: NumberTarget,
     /// Product. The product whose monthly fee the tenant pays for this DID. An order sets it, and only an operator can
     /// change it. If omitted, an existing number keeps its product; an empty string makes the number free.
     /// Example: `"uk-did"`.
     #[n(3, since = 3)]
+    #[field(kept, for_operators)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub product: Option<String>,
     /// Emergency address. The address to register with the carrier for this DID, unless the DID is a location's
     /// `callback`. `emergency_registration` shows whether the carrier has it. If omitted, an existing number keeps its
     /// address; an empty object removes it.
     #[n(4, since = 3)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub emergency_address: Option<PostalAddress>,
     /// SMS. Lets the DID send and receive SMS. If omitted, an existing number keeps its setting.
     #[n(5, since = 4)]
+    #[field(kept(only = |sms| sms.enabled))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sms: Option<NumberSms>,
     /// Caller name prefix. Up to 32 characters that phones show before the caller's name. If omitted, an existing number
     /// keeps its prefix; an empty string removes it. Example: `"Main: "`.
     #[n(110, since = 5)]
+    #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller_name_prefix: Option<String>,
     /// Distinctive ring. The `Alert-Info` by which phones select a ring tone: a word, or a whole value that starts with
     /// `<`. If omitted, an existing number keeps its value; an empty string removes it. Example: `"Bellcore-dr2"`.
     #[n(111, since = 5)]
+    #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alert_info: Option<String>,
 }
@@ -190,27 +195,7 @@ impl Resource for Number {
             && !self.sms.iter().flat_map(|sms| &sms.extensions).any(|reader| reader == number)
     }
 
-    fn needs_operator(&self, former: Option<&Number>) -> bool {
-        let stored = former.map(|former| former.product.as_deref().unwrap_or_default());
-        self.product.as_deref().zip(stored).is_some_and(|(given, stored)| given != stored)
-    }
-
-    fn complete(
-        &mut self,
-        former: Option<&Number>,
-        _: &str,
-        _: &dyn ResourceEnv,
-    ) -> Result<(), ValidationError> {
-        let product = self.product.take().or_else(|| former?.product.clone());
-        let address = self.emergency_address.take().or_else(|| former?.emergency_address.clone());
-        self.product = product.filter(|name| !name.is_empty());
-        self.emergency_address = address.filter(|address| *address != PostalAddress::default());
-        complete_name(
-            &mut self.caller_name_prefix,
-            former.and_then(|former| former.caller_name_prefix.as_ref()),
-        );
-        complete_name(&mut self.alert_info, former.and_then(|former| former.alert_info.as_ref()));
-        self.sms = self.sms.take().or_else(|| former?.sms.clone()).filter(|sms| sms.enabled);
+    fn prepare(&mut self, _: Option<&Number>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
         if let Some(sms) = &mut self.sms {
             sms.extensions.sort();
             sms.extensions.dedup();

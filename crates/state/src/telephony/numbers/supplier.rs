@@ -205,7 +205,7 @@ impl Resource for NumberSupplier {
         check_aging_days(self.aging_days)
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Self>,
         _: &str,

@@ -125,14 +125,6 @@ impl Queue {
         })
     }
 
-    pub(super) fn complete_destinations(&mut self, former: &Queue) {
-        let Queue { overflow, full, unstaffed, exit, .. } = self;
-        let kept = [&former.overflow, &former.full, &former.unstaffed, &former.exit];
-        for (own, kept) in [overflow, full, unstaffed, exit].into_iter().zip(kept) {
-            *own = own.take().or_else(|| kept.clone()).filter(|to| to.target().is_some());
-        }
-    }
-
     pub(super) fn check_destinations(&self) -> Result<(), ValidationError> {
         self.destinations().try_for_each(|(field, to)| to.check(field, &self.name))?;
         let why = match self.exit_key.as_deref().map(str::as_bytes) {

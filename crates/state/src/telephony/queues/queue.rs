@@ -13,8 +13,7 @@ use super::destinations::QueueDestination;
 use super::misses::MISSES_MAX;
 use super::workplace::QueueThresholds;
 use crate::calls::Party;
-use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name};
-use crate::emergency::location::complete_name;
+use crate::config::{Kind, LiveField, Reference, Resource, ValidationError, check_name};
 use crate::emergency::numbers::check_not_emergency;
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
@@ -31,10 +30,12 @@ pub struct Queue {
     /// Display name. The name that the console shows, up to 128 bytes. Without one, it is `name`. If omitted, it keeps
     /// its value; an empty string removes it. Example: `"Customer Support"`.
     #[n(160, since = 5)]
+    #[field(kept(by = crate::names::complete), support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub display_name: Option<String>,
     /// Ring strategy. How the queue selects among its available agents.
     #[n(2)]
+    #[field(support)]
     pub strategy: QueueStrategy,
     /// Agents. Up to 1,000 agents. Each is an extension number, or an object with `extension` and optionally `tier` and
     /// `skills`. A higher tier (the default is 0) is tried only if no agent of a lower tier is available. `skills` maps
@@ -42,41 +43,49 @@ pub struct Queue {
     /// current `state` and the time `since` which it applies.
     /// Example: `["101",{"extension":"103","tier":1,"skills":{"german":5}}]`.
     #[n(3)]
+    #[field(support)]
     #[schema(value_type = Vec<Value>)]
     pub agents: Vec<QueueAgent>,
     /// Wrap-up time. How long an agent gets no call from any queue after a call from this one, as a duration from `0s`
     /// to `1h`. Example: `"30s"`.
     #[n(4)]
+    #[field(support)]
     #[schema(value_type = String)]
     pub wrap_up: Span,
     /// Maximum wait. How long a caller can wait, as a duration from `1s` to `10h`. The `queue` step then ends with the
     /// outcome `timeout`. Example: `"5m"`.
     #[n(5)]
+    #[field(support)]
     #[schema(value_type = String)]
     pub longest_wait: Span,
     /// Agent ring time. How long an agent's phone rings before the queue tries the next agent, as a duration from `1s`
     /// to `10m`. Example: `"20s"`.
     #[n(6)]
+    #[field(support)]
     #[schema(value_type = String)]
     pub ring: Span,
     /// Maximum waiting callers. How many callers can wait at once. For further callers, the `queue` step ends with the
     /// outcome `full`. If omitted, there is no limit. Example: `25`.
     #[n(7)]
+    #[field(support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub places: Option<u32>,
     /// Music on hold. The name of the prompt that waiting callers hear. Example: `"hold-music"`.
     #[n(8)]
+    #[field(support)]
     #[schema(value_type = String)]
     pub music: Prompt,
     /// Announcement interval. How often a caller hears the position and the estimated wait, as a duration from `10s` to
     /// `1h`. If omitted, there are no announcements. Example: `"60s"`.
     #[n(9)]
+    #[field(support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub announce: Option<Span>,
     /// Service level threshold. A call counts towards the service level if it is answered within this duration, from
     /// `1s` to `1h`. Example: `"30s"`.
     #[n(10)]
+    #[field(support)]
     #[schema(value_type = String)]
     pub answer_within: Span,
     /// Record calls. Records all of the queue's calls. Requires the tenant's `recording` quota.
@@ -95,59 +104,71 @@ pub struct Queue {
     /// Caller name prefix. Up to 32 characters that phones show before the caller's name. If omitted, an existing queue
     /// keeps its prefix; an empty string removes it. Example: `"Support: "`.
     #[n(110, since = 5)]
+    #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller_name_prefix: Option<String>,
     /// Distinctive ring. The `Alert-Info` by which phones select a ring tone: a word, or a whole value that starts with
     /// `<`. If omitted, an existing queue keeps its value; an empty string removes it. Example: `"Bellcore-dr2"`.
     #[n(111, since = 5)]
+    #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alert_info: Option<String>,
     /// Priority. From 0 to 9. An agent of several queues gets the callers of the highest first. If omitted, an existing
     /// queue keeps its priority, and a new one has 0. Example: `5`.
     #[n(112, since = 5)]
+    #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub priority: Option<u32>,
     /// Overflow. Where a caller goes after `longest_wait`, unless the call flow has a next step. It is also the default
     /// of `full`, `unstaffed` and `exit`. Example: `{"mailbox":"101"}`.
     #[n(170, since = 6)]
+    #[field(kept(only = |to| to.target().is_some()), support(internal))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overflow: Option<Box<QueueDestination>>,
     /// When full. Where a caller goes who finds all `places` taken. Example: `{"mailbox":"101"}`.
     #[n(171, since = 6)]
+    #[field(kept(only = |to| to.target().is_some()), support(internal))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub full: Option<Box<QueueDestination>>,
     /// When unstaffed. Where a caller goes at once if no agent is logged in. Example: `{"extension":"101"}`.
     #[n(172, since = 6)]
+    #[field(kept(only = |to| to.target().is_some()), support(internal))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unstaffed: Option<Box<QueueDestination>>,
     /// Exit key. The digit, `*` or `#` with which a waiting caller leaves for `exit`. If omitted, an existing queue
     /// keeps its key; an empty string removes it. Example: `"0"`.
     #[n(173, since = 6)]
+    #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exit_key: Option<String>,
     /// Exit destination. Where a caller goes who presses `exit_key`. Example: `{"mailbox":"101"}`.
     #[n(174, since = 6)]
+    #[field(kept(only = |to| to.target().is_some()), support(internal))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exit: Option<Box<QueueDestination>>,
     /// Periodic message. The prompt that interrupts the music at the interval `announce`, or else every 30 s. If
     /// omitted, an existing queue keeps its message; an empty string removes it. Example: `"please-hold"`.
     #[n(175, since = 6)]
+    #[field(kept(only = |one| !one.name().is_empty()), support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub message: Option<Prompt>,
     /// Automatic pause. An agent who misses this many calls in a row, up to 10, is paused. If omitted, an existing
     /// queue keeps its setting; 0 switches it off. Example: `3`.
     #[n(176, since = 6)]
+    #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pause_after_misses: Option<u32>,
     /// Outcome codes. Up to 50 results of a call, from which its agent chooses. If omitted, an existing queue keeps its
     /// codes. Example: `["solved","sale","escalated"]`.
     #[n(177, since = 6)]
+    #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outcomes: Option<Vec<String>>,
     /// Survey. The prompt that asks the caller for a key from 1 to 5 once the agent has hung up. If omitted, an
     /// existing queue keeps its survey; an empty string removes it. Example: `"enter-number"`.
     #[n(178, since = 6)]
+    #[field(kept(only = |one| !one.name().is_empty()), support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub survey: Option<Prompt>,
@@ -155,10 +176,12 @@ pub struct Queue {
     /// `{queue}`, `{agent}` and `{call}`. If omitted, an existing queue keeps its URL; an empty string removes it.
     /// Example: `"https://crm.example.com/search?phone={caller}"`.
     #[n(179, since = 6)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub screen_pop: Option<String>,
     /// Thresholds. The values at which the wallboard marks the queue. Example: `{"waiting":5}`.
     #[n(180, since = 6)]
+    #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub thresholds: Option<QueueThresholds>,
 }
@@ -339,32 +362,6 @@ impl Resource for Queue {
         Some(&self.name)
     }
 
-    fn complete(
-        &mut self,
-        former: Option<&Self>,
-        _: &str,
-        _: &dyn ResourceEnv,
-    ) -> Result<(), ValidationError> {
-        complete_name(
-            &mut self.caller_name_prefix,
-            former.and_then(|former| former.caller_name_prefix.as_ref()),
-        );
-        complete_name(&mut self.alert_info, former.and_then(|former| former.alert_info.as_ref()));
-        self.priority = self.priority.or_else(|| former?.priority).filter(|priority| *priority > 0);
-        self.complete_destinations(former.unwrap_or(&Queue::default()));
-        self.complete_workplace(former.unwrap_or(&Queue::default()));
-        complete_name(&mut self.exit_key, former.and_then(|former| former.exit_key.as_ref()));
-        self.message =
-            self.message.take().or_else(|| former?.message.clone()).filter(|one| !one.name().is_empty());
-        self.pause_after_misses =
-            self.pause_after_misses.or_else(|| former?.pause_after_misses).filter(|count| *count > 0);
-        crate::names::complete(
-            &mut self.display_name,
-            former.and_then(|former| former.display_name.as_ref()),
-        );
-        Ok(())
-    }
-
     fn check(&self) -> Result<(), ValidationError> {
         crate::names::check(self.display_name.as_deref())?;
         check_name("name", &self.name)?;
@@ -385,7 +382,10 @@ impl Resource for Queue {
         }
         crate::calls::label::check(self.caller_name_prefix.as_deref(), self.alert_info.as_deref())?;
         if self.priority.is_some_and(|priority| priority > QueueStep::PRIORITY_MAX) {
-            let why = reason!(OutOfRange as out_of_range(least = 0, most = QueueStep::PRIORITY_MAX), "must be {least} to {most}");
+            let why = reason!(
+                OutOfRange as out_of_range(least = 0, most = QueueStep::PRIORITY_MAX),
+                "must be {least} to {most}"
+            );
             return Err(ValidationError::new("priority", why));
         }
         self.check_destinations()?;
@@ -408,7 +408,11 @@ impl Resource for Queue {
         if let Some((_, agent)) = self.agents.iter().enumerate().find(|one| is_twice(*one)) {
             return Err(ValidationError::new(
                 "agents",
-                reason!(Duplicate as twice(name = agent.extension), "must not contain {name} twice", was = "name {name} twice"),
+                reason!(
+                    Duplicate as twice(name = agent.extension),
+                    "must not contain {name} twice",
+                    was = "name {name} twice"
+                ),
             ));
         }
         if self.music.name().is_empty() {

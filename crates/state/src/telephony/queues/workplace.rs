@@ -9,7 +9,6 @@ use utoipa::ToSchema;
 
 use crate::config::credentials::check_url;
 use crate::config::{Queue, ValidationError};
-use crate::emergency::location::complete_name;
 
 const OUTCOMES_MAX: usize = 50;
 const OUTCOME_BYTES_MAX: usize = 64;
@@ -41,16 +40,6 @@ impl Queue {
         self.outcomes.as_deref().unwrap_or_default()
     }
 
-    pub(super) fn complete_workplace(&mut self, former: &Queue) {
-        self.outcomes =
-            self.outcomes.take().or_else(|| former.outcomes.clone()).filter(|all| !all.is_empty());
-        self.survey =
-            self.survey.take().or_else(|| former.survey.clone()).filter(|one| !one.name().is_empty());
-        self.thresholds =
-            self.thresholds.or(former.thresholds).filter(|all| *all != QueueThresholds::default());
-        complete_name(&mut self.screen_pop, former.screen_pop.as_ref());
-    }
-
     pub(super) fn check_workplace(&self) -> Result<(), ValidationError> {
         let (codes, url) = (self.outcome_codes(), self.screen_pop.as_deref().unwrap_or_default());
         check_url("screen_pop", url)?;
@@ -66,14 +55,20 @@ impl Queue {
         } else if !codes.iter().all(is_line) {
             (
                 "outcomes",
-                reason!(BadFormat as bad_line(least = 1, most = OUTCOME_BYTES_MAX), "must each be one line of {least} to {OUTCOME_BYTES_MAX} bytes"),
+                reason!(
+                    BadFormat as bad_line(least = 1, most = OUTCOME_BYTES_MAX),
+                    "must each be one line of {least} to {OUTCOME_BYTES_MAX} bytes"
+                ),
             )
         } else if BTreeSet::from_iter(codes).len() < codes.len() {
             ("outcomes", reason!(Duplicate, "must not have an entry twice"))
         } else if rest.contains(['{', '}']) {
             (
                 "screen_pop",
-                reason!(BadFormat as not_among(choices = Queue::PLACEHOLDERS.join(", ")), "can have only the placeholders {choices}"),
+                reason!(
+                    BadFormat as not_among(choices = Queue::PLACEHOLDERS.join(", ")),
+                    "can have only the placeholders {choices}"
+                ),
             )
         } else if url.split(['/', '?', '#']).nth(2).is_some_and(|host| host.contains('{')) {
             (
@@ -86,7 +81,10 @@ impl Queue {
         } else if self.thresholds.is_some_and(|all| all.service_level_percent > Some(100)) {
             (
                 "thresholds",
-                reason!(OutOfRange as out_of_range(least = 0, most = 100), "must have a `service_level_percent` from {least} to {most}"),
+                reason!(
+                    OutOfRange as out_of_range(least = 0, most = 100),
+                    "must have a `service_level_percent` from {least} to {most}"
+                ),
             )
         } else {
             return Ok(());

@@ -24,11 +24,6 @@ pub(crate) fn check(networks: Option<&[Network]>) -> Result<(), ValidationError>
     ))
 }
 
-/// Keeps a list that a client omits, and drops an empty one.
-pub(crate) fn complete(given: &mut Option<Vec<Network>>, former: Option<&Vec<Network>>) {
-    *given = given.take().or_else(|| former.cloned()).filter(|networks| !networks.is_empty());
-}
-
 /// Whether an extension's password is good from this address. The extension's list replaces its tenant's.
 pub fn allows_phone_at(common: &Common, tenant: TenantId, number: &str, address: IpAddr) -> bool {
     let own = common.extension(tenant, number).and_then(|one| one.allowed_networks.as_deref());

@@ -41,11 +41,13 @@ pub struct Subscription {
     pub local: String,
     /// Start time. When the subscription began, in milliseconds since the Unix epoch. Example: `1767225600000`.
     #[n(9)]
+    #[field(deadline)]
     #[schema(value_type = u64)]
     pub since: ClusterTime,
     /// Expiry. When the subscription ends at the latest, unless the phone refreshes it, in milliseconds since the Unix
     /// epoch. With `granted_s`, it ends that long after its last refresh. Example: `1767229200000`.
     #[n(10)]
+    #[field(deadline)]
     #[schema(value_type = u64)]
     pub until: ClusterTime,
     /// Feature code. If set, the BLF key shows this code's setting instead of the call state. Example: `"*42"`.

@@ -27,47 +27,57 @@ pub struct RingGroup {
     pub name: String,
     /// Display name. The name that people see, of up to 128 bytes. Example: `"Front desk"`.
     #[n(2)]
+    #[field(support)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub display_name: String,
     /// Ring strategy. The order in which the members ring.
     #[n(3)]
+    #[field(support)]
     pub strategy: RingStrategy,
     /// Members. Up to 100 extensions and PSTN numbers, in the order of their turns.
     /// Example: `[{"to":"101"},{"to":"+447700900123","delay":"10s","confirm":true}]`.
     #[n(4)]
+    #[field(support(internal))]
     pub members: Vec<RingGroupMember>,
     /// Ring time. From `1s` to `10m`. With `at_once` it counts from when the last member starts to ring, and otherwise
     /// it applies to each member. Example: `"20s"`.
     #[n(5)]
+    #[field(support)]
     #[schema(value_type = String)]
     pub ring: Span,
     /// Timeout. The longest time for which the whole group rings, from `1s` to `1h`. If omitted, the ring times alone
     /// decide. Example: `"2m"`.
     #[n(6)]
+    #[field(support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub timeout: Option<Span>,
     /// Overflow. Where a call goes that no member has answered, unless its call flow has a next step. If omitted, the
     /// call ends.
     #[n(7)]
+    #[field(support(internal))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overflow: Option<RingOverflow>,
     /// Ignore call forwarding. The members' own phones ring, whatever forwards their users have set.
     #[n(8)]
+    #[field(support)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub ignore_forwarding: bool,
     /// Caller name prefix. Up to 32 characters that phones show before the caller's name. Example: `"Front: "`.
     #[n(9)]
+    #[field(support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller_name_prefix: Option<String>,
     /// Distinctive ring. The `Alert-Info` by which phones select a ring tone: a word, or a whole value that starts with
     /// `<`. Example: `"Bellcore-dr2"`.
     #[n(10)]
+    #[field(support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alert_info: Option<String>,
     /// Music. The prompt that callers hear while the members ring; `hold-music` is the tenant's music on hold. Tandem
     /// answers the call to play it. If omitted, callers hear ringback. Example: `"hold-music"`.
     #[n(150)]
+    #[field(support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub music: Option<Prompt>,
@@ -223,15 +233,27 @@ impl RingGroup {
         let is_at_once = self.strategy == RingStrategy::AtOnce;
         let why = if !is_number(&member.to) || (member.is_external() && check_e164("to", &member.to).is_err())
         {
-            reason!(BadNumber as not_dialable(value = to), "{to:?} is neither an extension nor an E.164 number with '+'")
+            reason!(
+                BadNumber as not_dialable(value = to),
+                "{to:?} is neither an extension nor an E.164 number with '+'"
+            )
         } else if delay > Span(0) && !is_at_once {
             reason!(NotApplicable as incompatible(item = to), "{to}: `delay` applies only to the strategy `at_once`")
         } else if member.ring.is_some() && is_at_once {
-            reason!(NotApplicable as incompatible(item = to), "{to}: `ring` applies only to the strategies `in_turn` and `rotating`")
+            reason!(
+                NotApplicable as incompatible(item = to),
+                "{to}: `ring` applies only to the strategies `in_turn` and `rotating`"
+            )
         } else if delay > Span::seconds(600) || self.timeout.is_some_and(|timeout| delay >= timeout) {
-            reason!(OutOfRange as delay_too_long(most = "10m", item = to), "{to}: `delay` must be at most {most}, and shorter than `timeout`")
+            reason!(
+                OutOfRange as delay_too_long(most = "10m", item = to),
+                "{to}: `delay` must be at most {most}, and shorter than `timeout`"
+            )
         } else if member.ring.is_some_and(|ring| !is_within(ring, 600)) {
-            reason!(OutOfRange as out_of_range(least = "1s", most = "10m", item = to), "{to}: `ring` must be {least} to {most}")
+            reason!(
+                OutOfRange as out_of_range(least = "1s", most = "10m", item = to),
+                "{to}: `ring` must be {least} to {most}"
+            )
         } else {
             return Ok(());
         };

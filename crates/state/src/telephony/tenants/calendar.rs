@@ -27,6 +27,7 @@ pub struct Calendar {
     /// Allowed callers. Up to 100 caller numbers that ring through during a busy event.
     /// Example: `["102","+442079460123"]`.
     #[n(3)]
+    #[field(dialled = Identity)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub except: Vec<String>,
     /// Why the last attempt to read the calendar failed. Empty if it succeeded.
@@ -47,7 +48,11 @@ impl Calendar {
         {
             return Err(ValidationError::new(
                 "calendar",
-                reason!(BadList as bad_numbers(most = 100), "has an `except` that is not a list of up to {most} numbers", was = "has an `except` that is no list of up to 100 numbers"),
+                reason!(
+                    BadList as bad_numbers(most = 100),
+                    "has an `except` that is not a list of up to {most} numbers",
+                    was = "has an `except` that is no list of up to 100 numbers"
+                ),
             ));
         }
         self.auth.as_ref().map_or(Ok(()), Login::check)

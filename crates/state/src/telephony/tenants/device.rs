@@ -12,7 +12,7 @@ use crate::bounds::{NAME_MAX, excerpt};
 use crate::config::{
     Common, Digests, KeyLayout, Kind, LiveField, Reference, Resource, ResourceEnv, StatField, ValidationError,
 };
-use crate::emergency::location::{Location, complete_name};
+use crate::emergency::location::Location;
 use crate::ids::{ClusterTime, TenantId};
 use crate::phones::keys::{KeyProfile, KeyType, MODULES_MAX, PhoneKey, PlacedKeys, check_keys, night_modes};
 use crate::tables::State;
@@ -52,6 +52,7 @@ pub struct Device {
     /// BLF keys. Up to 100 extensions, parking slots or feature codes that the phone monitors on its BLF keys, in key
     /// order. `function_keys` has further types of keys, and labels. Example: `["102","*51"]`.
     #[n(6, since = 2)]
+    #[field(dialled = Extension)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub keys: Vec<String>,
     /// Digests of the device's SIP password, which is derived from `secret`. The user name is the MAC address.
@@ -75,37 +76,44 @@ pub struct Device {
     /// Location. Where the phone is, for emergency calls. If omitted, an existing device keeps its location; an empty
     /// string removes it. Example: `"leeds"`.
     #[n(20, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
     /// Further lines. The extensions that the phone registers after `extension`, as its lines 2, 3 and so on. On a DECT
     /// base or an adapter, each line has the handset or the port of its number. If omitted, an existing device keeps
     /// its lines. Example: `["103"]`.
     #[n(130, since = 5)]
+    #[field(kept(in_prepare))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lines: Option<Vec<String>>,
     /// Function keys. Up to 250 typed keys, which follow those of `key_profile` and `keys`. If omitted, an existing
     /// device keeps them. Example: `[{"type":"speed_dial","value":"+442079460123","label":"Laboratory"}]`.
     #[n(131, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub function_keys: Option<Vec<PhoneKey>>,
     /// Key profile. The profile whose keys come first on the phone. If omitted, an existing device keeps its profile;
     /// an empty string removes it. Example: `"reception"`.
     #[n(132, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key_profile: Option<String>,
     /// Expansion modules. The model of each module, in the order of the chain. If omitted, an existing device keeps
     /// them. Example: `["exp50"]`.
     #[n(133, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expansion_modules: Option<Vec<String>>,
     /// Transport. `udp`, `tcp`, `tls`, or `auto` for the tenant's `phone_transport`. If omitted, an existing device
     /// keeps it. Example: `"tcp"`.
     #[n(140, since = 6)]
+    #[field(kept(only = |one| *one != PhoneTransport::Auto))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub transport: Option<PhoneTransport>,
     /// Managed security. The phone's file sets its admin password, and SRTP as each line's extension has it. If
     /// omitted, an existing device keeps the setting, and a new one has it.
     #[n(141, since = 6)]
+    #[field(kept(even_empty))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub managed_security: Option<bool>,
 }
@@ -175,7 +183,10 @@ impl Resource for Device {
         if !(16..=128).contains(&self.secret.0.len()) {
             return Err(ValidationError::new(
                 "secret",
-                reason!(BadFormat as bad_line(least = 16, most = 128), "has fewer than {least} or more than {most} bytes"),
+                reason!(
+                    BadFormat as bad_line(least = 16, most = 128),
+                    "has fewer than {least} or more than {most} bytes"
+                ),
             ));
         }
         Ok(())
@@ -190,17 +201,13 @@ impl Resource for Device {
         normalize_mac(written)
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Device>,
         domain: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
-        complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));
         self.complete_lines_and_keys(former)?;
-        self.transport =
-            PhoneTransport::completed(self.transport, former.and_then(|former| former.transport));
-        self.managed_security = self.managed_security.or_else(|| former?.managed_security);
         // Not in `check`: a stored secret must stay valid.
         if self.secret.0.chars().any(char::is_control)
             && former.is_none_or(|former| former.secret != self.secret)
@@ -258,7 +265,10 @@ pub(crate) fn check_mac(mac: &str) -> Result<(), ValidationError> {
     if mac.len() != 12 || !mac.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) {
         return Err(ValidationError::new(
             "mac",
-            reason!(BadFormat as expects(example = "00:15:65:aa:bb:cc"), "is not 12 hexadecimal digits, such as {example}"),
+            reason!(
+                BadFormat as expects(example = "00:15:65:aa:bb:cc"),
+                "is not 12 hexadecimal digits, such as {example}"
+            ),
         ));
     }
     Ok(())
@@ -273,7 +283,10 @@ pub(crate) fn check_vendor_and_model(vendor: &str, model: &str) -> Result<(), Va
         if !is_name(text) {
             return Err(ValidationError::new(
                 field,
-                reason!(BadName as bad_characters(most = NAME_MAX, characters = "a-z 0-9 -"), "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+                reason!(
+                    BadName as bad_characters(most = NAME_MAX, characters = "a-z 0-9 -"),
+                    "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"
+                ),
             ));
         }
     }
@@ -381,11 +394,6 @@ impl Device {
     fn complete_lines_and_keys(&mut self, former: Option<&Device>) -> Result<(), ValidationError> {
         let none = Device::default();
         let former = former.unwrap_or(&none);
-        complete_name(&mut self.key_profile, former.key_profile.as_ref());
-        let keys = self.function_keys.take().or_else(|| former.function_keys.clone());
-        self.function_keys = keys.filter(|keys| !keys.is_empty());
-        let modules = self.expansion_modules.take().or_else(|| former.expansion_modules.clone());
-        self.expansion_modules = modules.filter(|modules| !modules.is_empty());
         // A list that has become empty stays, so that the template goes on clearing the phone's other accounts.
         let lines = self.lines.take().or_else(|| former.lines.clone());
         self.lines = lines.filter(|lines| !lines.is_empty() || former.lines.is_some());
@@ -400,7 +408,10 @@ impl Device {
     fn check_hardware(&self) -> Result<(), ValidationError> {
         let KeyLayout { lines, is_dect, .. } = self.key_layout();
         if self.further_lines().len() >= lines {
-            let why = reason!(BadList as at_most(most = lines), "needs more lines than the {lines} that this model has");
+            let why = reason!(
+                BadList as at_most(most = lines),
+                "needs more lines than the {lines} that this model has"
+            );
             return Err(ValidationError::new("lines", why));
         }
         let known = if is_dect { Vec::new() } else { modules_of(&self.vendor, &self.model) };
@@ -423,7 +434,11 @@ impl Device {
                 }
                 None => {
                     let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
-                    reason!(BadList as not_among(choices = names.join(", ")), "has {:?}, which is not one of {choices}", excerpt(module))
+                    reason!(
+                        BadList as not_among(choices = names.join(", ")),
+                        "has {:?}, which is not one of {choices}",
+                        excerpt(module)
+                    )
                 }
             };
             return Err(ValidationError::new("expansion_modules", why));

@@ -17,7 +17,7 @@ use crate::config::{
     Calendar, Forward, Kind, LiveField, NumberTarget, Pbx, RecordingMode, Reference, Resource, ResourceEnv,
     Secret, StatField, ValidationError, check_e164, check_email, check_name, is_number,
 };
-use crate::emergency::location::{Location, complete_name};
+use crate::emergency::location::Location;
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
@@ -32,6 +32,7 @@ pub struct Extension {
     pub number: String,
     /// Display name. The caller name that other parties see, up to 128 bytes. Example: `"Ann"`.
     #[n(2)]
+    #[field(support, personal)]
     pub name: String,
     /// Password digests. The HA1 digests against which Tandem checks the SIP password. Give them in place of
     /// `password`, for example when you import an export.
@@ -44,6 +45,7 @@ pub struct Extension {
     /// extension, or else the tenant's main number. A tenant can set only one of its DIDs, or a number that the provider
     /// has set on one of its extensions. Example: `"+442079460101"`.
     #[n(4)]
+    #[field(dialled = Identity)]
     pub caller_id: String,
     /// SIP password. At least 10 characters and at most 256 bytes; common passwords are refused. Tandem stores only its
     /// digests. If omitted, an existing extension keeps its password. Changing it removes the extension's
@@ -57,7 +59,7 @@ pub struct Extension {
     /// another system. Changing or removing one removes its registrations. If omitted, an existing extension keeps its
     /// logins. Example: `[{"username":"T2_101","realm":"asterisk","password":"plum-kettle-47"}]`.
     #[n(210, since = 5)]
-    #[field(private)]
+    #[field(private, kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub logins: Option<Vec<crate::config::SipLogin>>,
     /// Digest algorithm. Set `md5` for phones that fail when a challenge also offers SHA-256. If omitted, Tandem offers
@@ -71,14 +73,17 @@ pub struct Extension {
     /// E-mail address. Tandem sends the extension's voicemail and faxes to this address, and keeps them in the mailbox
     /// too. If empty, no e-mail is sent. Example: `"ann@example.com"`.
     #[n(8)]
+    #[field(personal)]
     pub email: String,
     /// Pickup group. Extensions in the same group can answer each other's ringing calls with `*8`. Up to 63 letters,
     /// digits, `.`, `_` and `-`. If empty, the extension is in no group. Example: `"sales"`.
     #[n(9)]
+    #[field(support)]
     pub group: String,
     /// PBX trunk. Makes the extension a SIP trunk to a customer's PBX instead of a phone. Only an operator can set or
     /// change it.
     #[n(10, since = 2)]
+    #[field(dialled(inside))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pbx: Option<Box<Pbx>>,
     /// Offer SRTP. Tandem offers SRTP with SDES keys when it calls the extension's phones. An SRTP offer from a phone
@@ -88,12 +93,13 @@ pub struct Extension {
     pub srtp: bool,
     /// Do not disturb. The extension's phones do not ring (DND). Calls follow `forward.busy` if that is set.
     #[n(12, since = 2)]
+    #[field(support)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub do_not_disturb: bool,
     /// Call forwarding. Where the extension's calls go: always, when busy, on no answer, or when unreachable. If
     /// omitted, calls are not forwarded.
     #[n(13, since = 2)]
-    #[field(private)]
+    #[field(private, support(internal), personal, dialled(inside))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forward: Option<Box<Forward>>,
     /// Call recording. Selects the calls of the extension that are recorded. Requires the tenant's `recording` quota.
@@ -104,11 +110,12 @@ pub struct Extension {
     /// Blocked callers. Up to 200 caller numbers whose calls are rejected. The entry `anonymous` rejects all callers
     /// that present no number. Example: `["anonymous","+442079460999"]`.
     #[n(15, since = 2)]
-    #[field(private)]
+    #[field(private, support, personal, dialled = Identity)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub refuses: Vec<String>,
     /// Disable call waiting. A second call gets 486 Busy Here.
     #[n(16, since = 2)]
+    #[field(support)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub one_call: bool,
     /// Allowed number classes. Narrows the classes of PSTN numbers that the tenant may call. If omitted, all of the
@@ -121,19 +128,20 @@ pub struct Extension {
     /// permitted. `allow` applies too. If omitted, an existing extension keeps its rules; an empty list removes them.
     /// Example: `["deny +447.","permit +44.","deny +."]`.
     #[n(211, since = 6)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub call_barring: Option<Vec<String>>,
     /// Speed dials. Maps keys of one or two digits to numbers. The user dials `*7` followed by the key.
     /// Example: `{"1":"102","20":"+442079460123"}`.
     #[n(18, since = 2)]
-    #[field(private)]
+    #[field(private, support(internal), personal, dialled = Destination)]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub speed_dials: BTreeMap<String, String>,
     /// PIN. 4 to 12 digits that the user enters for hot desking, for voicemail, and with `asks_pin` for calls. If
     /// omitted, an existing extension keeps its PIN; an empty string removes it. A new PIN clears a lockout.
     /// Example: `"4711"`.
     #[n(19, since = 2)]
-    #[field(secret)]
+    #[field(secret, kept(even_empty))]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(write_only, value_type = Option<String>)]
     pub pin: Option<Secret>,
@@ -150,7 +158,7 @@ pub struct Extension {
     /// Calendar. While this calendar shows a busy event, the extension is treated as in do not disturb. If omitted, no
     /// calendar is read.
     #[n(22, since = 2)]
-    #[field(for_admins, private)]
+    #[field(for_admins, private, personal, dialled(inside))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub calendar: Option<Box<Calendar>>,
     /// The end of the current busy period in the calendar.
@@ -171,30 +179,32 @@ pub struct Extension {
     /// otherwise. If omitted, an existing extension keeps its location; an empty string removes it.
     /// Example: `"leeds"`.
     #[n(40, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
     /// Teams number. The user's E.164 phone number in Microsoft Teams. The extension's calls also ring Teams, and calls
     /// from that user count as the extension's. It needs a trunk with the preset `teams` for the tenant.
     /// Example: `"+442079460101"`.
     #[n(31, since = 4)]
+    #[field(personal)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub teams_number: String,
     /// Mobile number. The E.164 number to which a handover moves the extension's live call. The extension pays for the
     /// call to it. If empty, the extension has no handover. Example: `"+447700900101"`.
     #[n(30, since = 4)]
-    #[field(private)]
+    #[field(private, personal)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub mobile: String,
     /// Also ring the mobile. `mobile` rings with the extension's phones, and accepts a call with 1. If omitted, the
     /// setting is kept.
     #[n(212, since = 6)]
-    #[field(private)]
+    #[field(private, kept(in_prepare), personal)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ring_mobile: Option<bool>,
     /// Mobile hours. Up to 20 periods in the tenant's time zone to which `ring_mobile` is limited. If omitted, they are
     /// kept; with an empty list, the mobile always rings. Example: `["Mon-Fri 08:00-18:00"]`.
     #[n(213, since = 6)]
-    #[field(private)]
+    #[field(private, kept, personal)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub mobile_hours: Option<Vec<OpeningHours>>,
@@ -202,25 +212,26 @@ pub struct Extension {
     /// forward. The entry `internal` exempts all extensions from `forward.always`. If omitted, they are kept; an empty
     /// list removes them. Example: `["102"]`.
     #[n(214, since = 6)]
-    #[field(private)]
+    #[field(private, kept, personal, dialled = Identity)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forward_except: Option<Vec<String>>,
     /// Forwards for internal callers. Each one that is set takes the place of that in `forward` when an extension
     /// calls. If omitted, they are kept; an empty object removes them.
     #[n(215, since = 6)]
-    #[field(private)]
+    #[field(private, kept, support(internal), personal, dialled(inside))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forward_internal: Option<Box<Forward>>,
     /// DTMF fallback. How Tandem sends DTMF if RFC 4733 events are not negotiated: `info`, which is the default, or
     /// `inband` for a phone that accepts SIP INFO but ignores it. If omitted, an existing extension keeps its setting.
     /// Example: `"inband"`.
     #[n(60, since = 5)]
+    #[field(kept(only = |mode| *mode != DtmfFallback::Info), support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dtmf_fallback: Option<DtmfFallback>,
     /// Voicemail. The settings of the extension's mailbox. If omitted, an existing extension keeps them; an empty object
     /// removes them.
     #[n(100, since = 5)]
-    #[field(private)]
+    #[field(private, kept, personal, dialled(inside))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub voicemail: Option<Box<crate::config::MailboxSettings>>,
     /// Wrong PINs that PSTN callers have entered for its mailbox.
@@ -230,11 +241,13 @@ pub struct Extension {
     /// Unlisted. The step `directory` (dial-by-name) does not offer the extension. A caller who knows its number can
     /// still dial it from a menu. If omitted, an existing extension keeps its setting.
     #[n(150, since = 5)]
+    #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unlisted: Option<bool>,
     /// Allowed networks. Up to 100 networks from which its phones may register and call. An emergency call passes
     /// from anywhere. The list replaces the tenant's, unless it is empty. If omitted, the stored list stays. Example: `["198.51.100.0/24"]`.
     #[n(270, since = 7)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub allowed_networks: Option<Vec<crate::config::Network>>,
@@ -376,7 +389,11 @@ impl Resource for Extension {
         if self.refuses.len() > BLOCKLIST_MAX || !self.refuses.iter().all(is_caller) {
             return Err(ValidationError::new(
                 "refuses",
-                reason!(BadList as bad_numbers(most = BLOCKLIST_MAX), "is not a list of up to {BLOCKLIST_MAX} numbers, or `anonymous`", was = "is no list of up to {BLOCKLIST_MAX} numbers, or `anonymous`"),
+                reason!(
+                    BadList as bad_numbers(most = BLOCKLIST_MAX),
+                    "is not a list of up to {BLOCKLIST_MAX} numbers, or `anonymous`",
+                    was = "is no list of up to {BLOCKLIST_MAX} numbers, or `anonymous`"
+                ),
             ));
         }
         let is_key = |key: &str| (1..=2).contains(&key.len()) && key.bytes().all(|b| b.is_ascii_digit());
@@ -419,27 +436,15 @@ impl Resource for Extension {
         self.check_passwords()
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Extension>,
         domain: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
-        self.dtmf_fallback =
-            DtmfFallback::complete(self.dtmf_fallback, former.and_then(|one| one.dtmf_fallback));
-        self.unlisted = self.unlisted.or_else(|| former?.unlisted).filter(|is_unlisted| *is_unlisted);
         self.complete_reach(former);
         let same_forward = former.filter(|former| former.forward == self.forward);
         self.former_forward = self.former_forward.take().or_else(|| same_forward?.former_forward.clone());
-        crate::registrations::networks::complete(
-            &mut self.allowed_networks,
-            former.and_then(|one| one.allowed_networks.as_ref()),
-        );
-        let barring = self.call_barring.take().or_else(|| former?.call_barring.clone());
-        self.call_barring = barring.filter(|rules| !rules.is_empty());
-        let voicemail = self.voicemail.take().or_else(|| former?.voicemail.clone());
-        self.voicemail = voicemail.filter(|settings| **settings != crate::config::MailboxSettings::default());
-        complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));
         if let Some(pbx) = &mut self.pbx {
             **pbx = pbx.keeping_networks(former.and_then(|former| former.pbx.as_deref()));
             pbx.address =
@@ -450,7 +455,6 @@ impl Resource for Extension {
             calendar.complete(former);
         }
         if let Some(former) = former {
-            self.pin = self.pin.take().or_else(|| former.pin.clone());
             let url = |one: &Extension| one.calendar.as_deref().map(|calendar| calendar.source().to_owned());
             let is_same = url(self).is_none_or(|now| url(former) == Some(now));
             self.busy_until = if is_same { former.busy_until } else { ClusterTime(0) };

@@ -16,21 +16,25 @@ pub struct Forward {
     /// Forward always. The target for all calls; the extension's own phones do not ring. If empty, this forward is off.
     /// Example: `"+442079460123"`.
     #[n(1)]
+    #[field(dialled = Destination)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub always: String,
     /// Forward on busy. The target when the extension is busy or declines the call, and for all calls during do not
     /// disturb. If empty, this forward is off. Example: `"102"`.
     #[n(2)]
+    #[field(dialled = Destination)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub busy: String,
     /// Forward on no answer. The target when the extension does not answer within `after`. If empty, this forward is
     /// off. Example: `"voicemail"`.
     #[n(3)]
+    #[field(dialled = Destination)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub no_answer: String,
     /// Forward when unreachable. The target when the extension has no reachable phone. If empty, this forward is off.
     /// Example: `"+442079460123"`.
     #[n(4)]
+    #[field(dialled = Destination)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub unreachable: String,
     /// No-answer timeout. How long the extension rings before `no_answer` applies, as a duration from `5s` to `2m`. If
@@ -85,7 +89,10 @@ impl Forward {
         } else {
             Err(ValidationError::new(
                 "forward",
-                reason!(OutOfRange as out_of_range(least = "5s", most = "2m"), "has an `after` that is not {least} to {most}"),
+                reason!(
+                    OutOfRange as out_of_range(least = "5s", most = "2m"),
+                    "has an `after` that is not {least} to {most}"
+                ),
             ))
         }
     }

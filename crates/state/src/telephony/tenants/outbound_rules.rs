@@ -7,7 +7,6 @@ use utoipa::ToSchema;
 
 use crate::bounds::excerpt;
 use crate::config::{Tenant, ValidationError, check_name};
-use crate::emergency::location::complete_name;
 use crate::numbers::pattern::{self, is_key};
 
 const RULES_MAX: usize = 200;
@@ -69,14 +68,16 @@ impl OutboundRule {
         let (shown, digits) =
             (excerpt(&self.pattern), self.prepend.strip_prefix('+').unwrap_or(&self.prepend));
         if !pattern::is_valid(&self.pattern) {
-            return Some(
-                reason!(BadFormat as bad_value(value = shown, example = "9NXXXXXX"), "has {shown:?}, which is not a pattern such as {example} or 0[1-9]."),
-            );
+            return Some(reason!(
+                BadFormat as bad_value(value = shown, example = "9NXXXXXX"),
+                "has {shown:?}, which is not a pattern such as {example} or 0[1-9]."
+            ));
         }
         if self.strip > REWRITTEN_MAX || !(digits.is_empty() || is_digits(digits, REWRITTEN_MAX.into())) {
-            return Some(
-                reason!(BadNumber as digits_at_most(most = REWRITTEN_MAX), "has {shown:?}, which can strip and prepend up to {REWRITTEN_MAX} digits"),
-            );
+            return Some(reason!(
+                BadNumber as digits_at_most(most = REWRITTEN_MAX),
+                "has {shown:?}, which can strip and prepend up to {REWRITTEN_MAX} digits"
+            ));
         }
         let is_list = self.trunks.len() <= RULE_TRUNKS_MAX
             && self.trunks.iter().all(|name| check_name("trunks", name).is_ok());
@@ -132,15 +133,5 @@ impl Tenant {
             return refuse("outbound_rules", why);
         }
         self.fallback_trunk.iter().try_for_each(|name| check_name("fallback_trunk", name))
-    }
-
-    /// Keeps the settings that are omitted, and removes those that are empty.
-    pub(crate) fn complete_dialling(&mut self, former: Option<&Tenant>) {
-        complete_name(&mut self.outside_prefix, former.and_then(|former| former.outside_prefix.as_ref()));
-        complete_name(&mut self.fallback_trunk, former.and_then(|former| former.fallback_trunk.as_ref()));
-        let local = self.local_dialing.take().or_else(|| former?.local_dialing.clone());
-        self.local_dialing = local.filter(|local| **local != LocalDialing::default());
-        let rules = self.outbound_rules.take().or_else(|| former?.outbound_rules.clone());
-        self.outbound_rules = rules.filter(|rules| !rules.is_empty());
     }
 }

@@ -35,6 +35,7 @@ pub struct Pbx {
     /// Failover number. The E.164 number that receives the PBX's calls while the PBX is unreachable or full. The tenant
     /// pays for these calls. If empty, callers get 480. Example: `"+442079460123"`.
     #[n(4)]
+    #[field(dialled = Destination)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub when_down: String,
     /// Fraud detection. The thresholds at which Tandem blocks the PBX's outbound calls. An omitted threshold comes from
@@ -78,8 +79,11 @@ impl Pbx {
             one.is_wide() || networks.iter().filter(|other| one.overlaps(**other)).count() > 1
         };
         if networks.len() > NETWORKS_MAX || networks.iter().any(is_odd) {
-            let why = reason!(BadNetwork as bad_pbx_networks(most = NETWORKS_MAX), "can have up to {NETWORKS_MAX} `networks` that do not overlap, none wider than /8 (IPv4) or \
-                 /16 (IPv6)");
+            let why = reason!(
+                BadNetwork as bad_pbx_networks(most = NETWORKS_MAX),
+                "can have up to {NETWORKS_MAX} `networks` that do not overlap, none wider than /8 (IPv4) or /16 \
+                 (IPv6)"
+            );
             return Err(ValidationError::new("pbx", why));
         }
         if !self.address.is_empty() && self.static_address().is_none() {

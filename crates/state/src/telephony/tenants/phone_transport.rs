@@ -27,11 +27,6 @@ pub enum PhoneTransport {
 }
 
 impl PhoneTransport {
-    /// The setting as it is stored: an omitted one stays as it was.
-    pub(crate) fn completed(given: Option<Self>, former: Option<Self>) -> Option<Self> {
-        given.or(former).filter(|one| *one != PhoneTransport::Auto)
-    }
-
     fn transport(self) -> Option<Transport> {
         match self {
             PhoneTransport::Auto => None,
@@ -65,8 +60,11 @@ impl PhoneTransport {
             });
         }
         let is_doubtful = transport == Transport::Tls && !serving().all(|node| is_trusted(state, node));
-        is_doubtful.then(|| message!(untrusted_certificates, "the cluster has no certificate for each node's name, so phones connect only if they trust those in the \
-             nodes' files"),
+        is_doubtful.then(|| message!(
+            untrusted_certificates,
+            "the cluster has no certificate for each node's name, so phones connect only if they trust those in the \
+             nodes' files"
+        ),
         )
     }
 }

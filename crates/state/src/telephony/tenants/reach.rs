@@ -58,12 +58,6 @@ impl Extension {
     pub(super) fn complete_reach(&mut self, former: Option<&Extension>) {
         let kept = || former?.ring_mobile.filter(|_| !self.mobile.is_empty() && self.pbx.is_none());
         self.ring_mobile = self.ring_mobile.or_else(kept).filter(|rings| *rings);
-        let hours = self.mobile_hours.take().or_else(|| former?.mobile_hours.clone());
-        self.mobile_hours = hours.filter(|hours| !hours.is_empty());
-        let except = self.forward_except.take().or_else(|| former?.forward_except.clone());
-        self.forward_except = except.filter(|except| !except.is_empty());
-        let internal = self.forward_internal.take().or_else(|| former?.forward_internal.clone());
-        self.forward_internal = internal.filter(|rules| **rules != Forward::default());
     }
 
     pub(super) fn check_reach(&self) -> Result<(), ValidationError> {

@@ -19,7 +19,6 @@ use crate::bounds::{HOST_MAX, NAME_MAX, excerpt};
 use crate::config::{
     AccountSettings, Brand, RecordingQuota, Reference, Resource, ResourceEnv, StatField, ValidationError,
 };
-use crate::emergency::location::complete_name;
 use crate::tables::State;
 use crate::tenants::phone_transport::PhoneTransport;
 
@@ -35,6 +34,7 @@ pub struct Tenant {
     /// Display name. The name that the console, e-mails and invoices show, up to 128 bytes. Without one, it is `name`.
     /// If omitted, it keeps its value; an empty string removes it. Example: `"Müller & Söhne Dental Ltd"`.
     #[n(160, since = 5)]
+    #[field(kept(by = crate::names::complete))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub display_name: Option<String>,
     /// SIP domain. The host name with which the tenant's phones register, which is also the digest realm. It is unique
@@ -46,18 +46,21 @@ pub struct Tenant {
     /// in the cluster. Only an operator can change them. If omitted, an existing tenant keeps its aliases.
     /// Example: `["pbx.acme.example","198.51.100.7"]`.
     #[n(210, since = 5)]
+    #[field(kept(in_prepare), for_operators)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub domain_aliases: Option<Vec<String>>,
     /// Shared hosts. Up to 8 host names or IP addresses that other tenants can have too, and at which the login selects
     /// the tenant. Only an operator can change them. If omitted, an existing tenant keeps its hosts.
     /// Example: `["sip.provider.example"]`.
     #[n(211, since = 5)]
+    #[field(kept(in_prepare), for_operators)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shared_hosts: Option<Vec<String>>,
     /// Old provisioning path. The login with which the tenant's devices fetch `/app/provision/`, as they did from
     /// FusionPBX. Only an operator can change it. If omitted, an existing tenant keeps it; an empty object removes it.
     /// Example: `{"username": "phones", "password": "from-fusionpbx", "until": "2027-03-31T00:00:00Z"}`.
     #[n(212, since = 5)]
+    #[field(kept(in_prepare), for_operators)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub old_provisioning: Option<Box<crate::config::OldProvisioning>>,
     /// Time zone. The IANA time zone for schedules, spend limits and invoices. Example: `"Europe/London"`.
@@ -77,22 +80,26 @@ pub struct Tenant {
     /// Outside-line prefix. The 1 to 4 digits that users dial before an external number. Numbers work without them too.
     /// If omitted, an existing tenant keeps its prefix; an empty string removes it. Example: `"9"`.
     #[n(220, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outside_prefix: Option<String>,
     /// Local dialling. The area code of numbers that users dial without one. If omitted, an existing tenant keeps its
     /// setting; an empty object removes it. Example: `{"area_code": "20", "lengths": [8]}`.
     #[n(221, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub local_dialing: Option<Box<crate::config::LocalDialing>>,
     /// Outbound rules. Up to 200 rules that rewrite dialled numbers and choose their trunks. The first that matches
     /// applies. If omitted, an existing tenant keeps its rules.
     #[n(222, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outbound_rules: Option<Vec<crate::config::OutboundRule>>,
     /// Fallback trunk. The tenant's own trunk to its old system, which gets the calls for unknown and unregistered
     /// extensions. Only an operator can change it. If omitted, an existing tenant keeps it; an empty string removes it.
     /// Example: `"acme-old"`.
     #[n(223, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fallback_trunk: Option<String>,
     /// Prepaid account. The rate deck, credit and fraud controls for the tenant's PSTN calls. If omitted, calls are not
@@ -112,6 +119,7 @@ pub struct Tenant {
     /// Brand. The name, colour and logo that the users of this tenant and of its customers see. If omitted, an existing
     /// tenant keeps its brand; an empty object removes it.
     #[n(10, since = 3)]
+    #[field(kept(in_prepare))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub brand: Option<Box<Brand>>,
     /// Language. The language of the built-in prompts, of spoken numbers, dates and amounts, and of e-mails and
@@ -119,74 +127,86 @@ pub struct Tenant {
     /// `de` are built in; another ISO 639-1 code uses the prompts that the provider has uploaded, and English texts.
     /// Example: `"es"`.
     #[n(11, since = 4)]
+    #[field(kept(even_empty))]
     #[schema(value_type = Option<String>)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<tandem_callflow::Language>,
     /// Speech. Enables transcripts and text-to-speech through one of the provider's speech services. If omitted, an
     /// existing tenant keeps its settings; an empty object turns speech off.
     #[n(12, since = 4)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub speech: Option<Box<crate::config::SpeechSettings>>,
     /// Main number. The DID that extensions present if they have neither a `caller_id` nor a DID of their own. Without
     /// it, they present the tenant's oldest DID. If omitted, an existing tenant keeps its main number; an empty string
     /// removes it. Example: `"+442079460100"`.
     #[n(13, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub main_number: Option<String>,
     /// Default location. The location of an emergency call for which no other is known. If omitted, an existing tenant
     /// keeps its default; an empty string removes it. Example: `"london"`.
     #[n(14, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub default_location: Option<String>,
     /// Feature codes. The preset of the codes that users dial, and single codes that differ from it. If omitted, an
     /// existing tenant keeps its codes; an empty object restores the default.
     #[n(120, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub feature_codes: Option<Box<FeatureCodes>>,
     /// Blocklist. Up to 1,000 external callers whose calls are rejected before any routing. Each is a number, the
     /// beginning of numbers and a `*`, or `anonymous`. If omitted, an existing tenant keeps its list.
     /// Example: `["+44870*","anonymous"]`.
     #[n(121, since = 5)]
+    #[field(kept(even_empty), support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub blocklist: Option<Vec<String>>,
     /// Caller IDs. The DIDs that users can present for one call, by a key of one or two digits. If omitted, an existing
     /// tenant keeps them. Example: `{"1":"+442079460100"}`.
     #[n(122, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller_ids: Option<BTreeMap<String, String>>,
     /// Account codes. Whether outbound calls need an account code, and which are allowed. If omitted, an existing
     /// tenant keeps its rule; an empty object removes it.
     #[n(190, since = 5)]
-    #[field(for_admins)]
+    #[field(for_admins, kept(even_empty))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub account_codes: Option<Box<AccountCodes>>,
     /// Music on hold. The tenant's file that held and parked parties hear, and that plays wherever a queue, ring group
     /// or step names `hold-music`. While no such file exists, the prompt `hold-music` plays. If omitted, an existing
     /// tenant keeps its music; an empty string removes it. Example: `"jazz"`.
     #[n(150, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hold_music: Option<String>,
     /// Phone transport. The SIP transport of the tenant's provisioned phones: `udp`, `tcp`, `tls`, or `auto` for the
     /// nodes' first one. If omitted, an existing tenant keeps it, and a new one gets `tls` if all nodes have a
     /// certificate by ACME. Example: `"tls"`.
     #[n(260, since = 6)]
+    #[field(kept(only = |one| *one != PhoneTransport::Auto))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phone_transport: Option<PhoneTransport>,
     /// Allowed networks. Up to 100 networks from which the tenant's phones may register and call. An emergency call passes
     /// from anywhere. An empty list allows all. If omitted, the stored list stays. Example: `["198.51.100.0/24"]`.
     #[n(270, since = 7)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub allowed_networks: Option<Vec<crate::config::Network>>,
     /// Recording announcement. An outside party whom a user calls hears the prompt `call-recorded` when the recording
     /// begins. If omitted, an existing tenant keeps its setting.
     #[n(271, since = 7)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub announce_recording: Option<bool>,
     /// Shares. The most that the tenant may hold of the cluster's shared tables, by the name of the share, in place of
     /// the defaults. Only an operator can change them. If omitted, an existing tenant keeps its shares; an empty object
     /// restores the defaults. Example: `{"voicemail":80000}`.
     #[n(40, since = 5)]
+    #[field(kept, for_operators)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shares: Option<BTreeMap<String, u32>>,
     /// Staged. A staged tenant has no effect on anybody: no DID routing, fees, e-mail or webhooks. An operator can set
@@ -355,26 +375,40 @@ impl Resource for Tenant {
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(is_label) {
             return Err(ValidationError::new(
                 "name",
-                reason!(BadName as bad_characters(most = NAME_MAX, characters = "a-z 0-9 -"), "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+                reason!(
+                    BadName as bad_characters(most = NAME_MAX, characters = "a-z 0-9 -"),
+                    "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"
+                ),
             ));
         }
         if self.domain.is_empty() {
             return Err(ValidationError::new(
                 "domain",
-                reason!(Required as expects(example = "acme.example"), "is missing: a new tenant needs one, such as {example}"),
+                reason!(
+                    Required as expects(example = "acme.example"),
+                    "is missing: a new tenant needs one, such as {example}"
+                ),
             ));
         }
         if !is_host(&self.domain) {
             return Err(ValidationError::new(
                 "domain",
-                reason!(BadHost as expects(example = "acme.example"), "is not a lower-case host name, such as {example}", was = "is no host name in lower case, such as acme.example"),
+                reason!(
+                    BadHost as expects(example = "acme.example"),
+                    "is not a lower-case host name, such as {example}",
+                    was = "is no host name in lower case, such as acme.example"
+                ),
             ));
         }
         let in_zone = |b: u8| b.is_ascii_alphanumeric() || b"_+-/".contains(&b);
         if !(1..=NAME_MAX).contains(&self.timezone.len()) || !self.timezone.bytes().all(in_zone) {
             return Err(ValidationError::new(
                 "timezone",
-                reason!(BadTimeZone as expects(example = "Europe/London"), "is not an IANA time zone, such as {example}", was = "is no IANA name, such as Europe/London"),
+                reason!(
+                    BadTimeZone as expects(example = "Europe/London"),
+                    "is not an IANA time zone, such as {example}",
+                    was = "is no IANA name, such as Europe/London"
+                ),
             ));
         }
         self.main_number.as_ref().map_or(Ok(()), |did| crate::config::check_e164("main_number", did))?;
@@ -398,65 +432,40 @@ impl Resource for Tenant {
         self.dial_rules.as_ref().map_or(Ok(()), DialRules::check)
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Tenant>,
         _domain: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
-        crate::names::complete(
-            &mut self.display_name,
-            former.and_then(|former| former.display_name.as_ref()),
-        );
         self.domain.make_ascii_lowercase();
         crate::logins::hosts::complete(self, former);
         crate::commerce::cutover::complete(self, former)?;
         self.moving = former.and_then(|former| former.moving);
-        complete_name(&mut self.main_number, former.and_then(|former| former.main_number.as_ref()));
-        complete_name(&mut self.default_location, former.and_then(|former| former.default_location.as_ref()));
-        complete_name(&mut self.hold_music, former.and_then(|former| former.hold_music.as_ref()));
-        self.phone_transport =
-            PhoneTransport::completed(self.phone_transport, former.and_then(|former| former.phone_transport));
-        self.shares =
-            self.shares.take().or_else(|| former?.shares.clone()).filter(|shares| !shares.is_empty());
-        let codes = self.feature_codes.take().or_else(|| former?.feature_codes.clone());
-        self.feature_codes = codes.filter(|codes| **codes != FeatureCodes::default());
-        self.caller_ids =
-            self.caller_ids.take().or_else(|| former?.caller_ids.clone()).filter(|dids| !dids.is_empty());
-        let rule = self.account_codes.take().or_else(|| former?.account_codes.clone());
-        self.account_codes = rule.and_then(|rule| rule.normalized());
-        self.blocklist = self.blocklist.take().or_else(|| former?.blocklist.clone());
+        self.account_codes = self.account_codes.take().and_then(|rule| rule.normalized());
         self.change_blocklist(&[], &[]);
-        self.complete_dialling(former);
-        self.announce_recording =
-            self.announce_recording.or_else(|| former?.announce_recording).filter(|is_on| *is_on);
-        crate::registrations::networks::complete(
-            &mut self.allowed_networks,
-            former.and_then(|one| one.allowed_networks.as_ref()),
-        );
-        self.language = self.language.or(former.and_then(|former| former.language));
-        let former_speech = former.and_then(|former| former.speech.as_deref());
-        self.speech = crate::config::SpeechSettings::completed(self.speech.take(), former_speech);
+
         self.brand = match self.brand.take() {
             Some(given) => given.normalized(former.and_then(|former| former.brand.as_deref())).map(Box::new),
             None => former.and_then(|former| former.brand.clone()),
         };
-        let opened = former.and_then(|former| former.account.as_ref()).map(|terms| terms.balance);
-        if let Some((terms, balance)) = self.account.as_mut().zip(opened) {
-            terms.balance = balance;
-        }
         if let Some(terms) = &mut self.account {
-            terms.strict_classes = terms.strict_classes.or_else(|| former?.account.as_ref()?.strict_classes);
-            let allowance = terms.survival_allowance.or_else(|| former?.account.as_ref()?.survival_allowance);
-            terms.survival_allowance = allowance.filter(|allowance| !allowance.is_zero());
-        }
-        if let Some(invoices) = self.account.as_mut().and_then(|terms| terms.invoices.as_mut()) {
-            invoices.complete_taxes(former.and_then(|former| former.account.as_ref()?.invoices.as_ref()));
+            let stored = former.and_then(|former| former.account.as_deref());
+            terms.as_mut().keep_omitted(stored);
+            terms.balance = stored.map_or(terms.balance, |stored| stored.balance);
+            if let Some(invoices) = &mut terms.invoices {
+                invoices.keep_omitted(stored.and_then(|stored| stored.invoices.as_ref()));
+            }
         }
         if edge.is_time_zone(&self.timezone) {
             return Ok(());
         }
-        let why = reason!(BadTimeZone as expects(example = "Europe/London"), "cannot be {}: give an IANA name such as {example}", was = "no time zone {}: give an IANA name such as Europe/London", excerpt(&self.timezone));
+        let why = reason!(
+            BadTimeZone as expects(example = "Europe/London"),
+            "cannot be {}: give an IANA name such as {example}",
+            was = "no time zone {}: give an IANA name such as Europe/London",
+            excerpt(&self.timezone)
+        );
         Err(ValidationError::new("timezone", why))
     }
 

@@ -12,7 +12,6 @@ use crate::config::{
     Common, ConfigChange, Kind, PlainPassword, Reference, Resource, ResourceEnv, Secret, StatField, Token,
     ValidationError, check_email,
 };
-use crate::emergency::location::complete_name;
 use crate::ids::TenantId;
 use crate::tables::State;
 use crate::tenants::password::weakness;
@@ -91,6 +90,7 @@ pub struct User {
     /// Language. The ISO 639-1 code of the language of the user's e-mails. Without one, it is the tenant's. If omitted,
     /// it keeps its value; an empty string removes it. Example: `"de"`.
     #[n(160, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
     /// The SHA-256 of each unused recovery code, in hexadecimal. A code replaces one TOTP code.
@@ -211,7 +211,10 @@ impl Resource for User {
             ));
         }
         if self.name.len() > DISPLAY_NAME_MAX || self.name.chars().any(char::is_control) {
-            let why = reason!(TooLong as too_long(most = DISPLAY_NAME_MAX), "is longer than {DISPLAY_NAME_MAX} bytes, or has a control character");
+            let why = reason!(
+                TooLong as too_long(most = DISPLAY_NAME_MAX),
+                "is longer than {DISPLAY_NAME_MAX} bytes, or has a control character"
+            );
             return Err(ValidationError::new("name", why));
         }
         if !(self.password_hash.is_none() || is_password_hash(&self.password_hash.0)) {
@@ -226,7 +229,10 @@ impl Resource for User {
         if !(self.totp.is_none() || (16..=128).contains(&self.totp.0.len()) && is_base32(&self.totp.0)) {
             return Err(ValidationError::new(
                 "totp",
-                reason!(BadFormat as bad_line(least = 16, most = 128), "is not {least} to {most} characters of base 32"),
+                reason!(
+                    BadFormat as bad_line(least = 16, most = 128),
+                    "is not {least} to {most} characters of base 32"
+                ),
             ));
         }
         if self.recovery_codes.len() > RECOVERY_CODES {
@@ -302,7 +308,7 @@ impl Resource for User {
         }
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&User>,
         _domain: &str,
@@ -331,7 +337,6 @@ impl Resource for User {
             (self.totp, self.totp_used) = (former.totp.clone(), former.totp_used);
             self.recovery_codes.clone_from(&former.recovery_codes);
         }
-        complete_name(&mut self.language, former.and_then(|former| former.language.as_ref()));
         Ok(())
     }
 
@@ -360,7 +365,11 @@ impl Resource for User {
         match self.extension.as_deref().filter(|number| state.extension(tenant, number).is_none()) {
             Some(number) => Err(ValidationError::new(
                 "extension",
-                reason!(UnknownReference as missing(name = number), "{number} does not exist", was = "{number} is not there"),
+                reason!(
+                    UnknownReference as missing(name = number),
+                    "{number} does not exist",
+                    was = "{number} is not there"
+                ),
             )),
             None => Ok(()),
         }

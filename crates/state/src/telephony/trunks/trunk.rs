@@ -195,89 +195,105 @@ pub struct Trunk {
     /// Emergency location. How the INVITE of an emergency call carries the caller's address: `pidf_lo` (RFC 6442), or
     /// `none`, which is the default. If omitted, an existing trunk keeps its setting. Example: `"pidf_lo"`.
     #[n(40, since = 5)]
+    #[field(kept(only = |one| *one != EmergencyLocation::None))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub emergency_location: Option<EmergencyLocation>,
     /// Preferred for emergency calls. The trunk is tried first for the emergency calls of the countries in its
     /// `prefixes`, or of all countries if it has none. The other trunks remain the fallback. If omitted, an existing
     /// trunk keeps its setting.
     #[n(41, since = 5)]
+    #[field(kept(in_prepare))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub emergency_preferred: Option<bool>,
     /// Emergency caller ID. The provider's number that an emergency call presents if its tenant has no DID. Without it,
     /// such a call is anonymous. If omitted, an existing trunk keeps its number; an empty string removes it.
     /// Example: `"+442079460999"`.
     #[n(45, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub emergency_caller_id: Option<String>,
     /// Follow redirects. Whether a 3xx from the carrier sends the call on to the gateway that it names, which must be
     /// in `from`. With `false`, the next route is tried instead. Default: `true`. If omitted, an existing trunk keeps
     /// its setting.
     #[n(46, since = 5)]
+    #[field(kept(only = |follows| !follows))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub follow_redirects: Option<bool>,
     /// DTMF fallback. How Tandem sends DTMF if RFC 4733 events are not negotiated: `info`, which is the default, or
     /// `inband` for a carrier that accepts SIP INFO but ignores it. If omitted, an existing trunk keeps its setting.
     /// Example: `"inband"`.
     #[n(60, since = 5)]
+    #[field(kept(only = |mode| *mode != DtmfFallback::Info))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dtmf_fallback: Option<DtmfFallback>,
     /// Inbound rate deck. The carrier's prices for inbound and toll-free calls, by the called DID. If omitted, an
     /// existing trunk keeps its setting; `""` removes it. Example: `"carrier-a"`.
     #[n(83, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub inbound_rate_deck: Option<String>,
     /// Tenant. The only tenant whose calls the trunk carries, in both directions and free of charge. It is deleted with
     /// that tenant. If omitted, an existing trunk keeps its tenant; `""` lets all share it. Example: `"acme"`.
     #[n(220, since = 5)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenant: Option<String>,
     /// Client certificate. The certificate for a carrier that asks for one: `node` for the node's, `none`, or the DNS
     /// name of a certificate that the cluster has by ACME. Default: the node's. If omitted, an existing trunk keeps its
     /// setting; `""` removes it. Example: `"none"`.
     #[n(221, since = 6)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_certificate: Option<String>,
     /// Source. The one address from which all SIP of the trunk leaves: `registered` for the socket that holds its
     /// registration, or a service address or a node's SIP address. With `any`, the default, each node uses its own. If
     /// omitted, an existing trunk keeps its setting. Example: `"registered"`.
     #[n(222, since = 7)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
     /// Caller ID location. The header of an inbound INVITE with the number to present: `pai`, which is the default, or
     /// `from`. If omitted, an existing trunk keeps its setting. Example: `"from"`.
     #[n(223, since = 7)]
+    #[field(kept(even_empty))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller_in: Option<CallerIn>,
     /// Asserted number. The number in the `identity_header`: the `presented` one, which is the default, or the tenant's
     /// `own` DID. If omitted, an existing trunk keeps its setting. Example: `"own"`.
     #[n(224, since = 7)]
+    #[field(kept(even_empty))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub asserts: Option<Asserts>,
     /// Add user=phone. Marks each URI with a phone number by `;user=phone`. If omitted, an existing trunk keeps its
     /// setting.
     #[n(225, since = 7)]
+    #[field(kept(even_empty))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user_phone: Option<bool>,
     /// From domain. The host in `From` of outbound calls, in place of `domain`. If omitted, an existing trunk keeps its
     /// setting; `""` removes it. Example: `"sip.provider.example"`.
     #[n(226, since = 7)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from_domain: Option<String>,
     /// Calls per second. The most outbound calls that start within a second, cluster-wide, up to 1000. A further call
     /// takes the next trunk, or waits up to 2 s. Emergency calls count, but never wait. If omitted, an existing trunk
     /// keeps its setting; 0 removes it. Example: `5`.
     #[n(227, since = 7)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub calls_per_second: Option<u32>,
     /// Dialog hosts. The hosts that the carrier's `Record-Route` and `Contact` may send ACK, BYE and re-INVITE to: those
     /// in `from`, which is the default, `any`, or only the `proxy`. If omitted, an existing trunk keeps its setting.
     /// Example: `"any"`.
     #[n(228, since = 7)]
+    #[field(kept(only = |hosts| *hosts != DialogHosts::From))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dialog_hosts: Option<DialogHosts>,
     /// Scheduled test. Repeats `tandem trunks test`, and raises an alert if it fails. If omitted, an existing trunk
     /// keeps its setting; `{}` removes it.
     #[n(229, since = 7)]
+    #[field(kept)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub test: Option<Box<TestSchedule>>,
 }
@@ -409,7 +425,10 @@ impl Resource for Trunk {
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(plain) {
             return Err(ValidationError::new(
                 "name",
-                reason!(BadName as bad_characters(most = NAME_MAX, characters = "a-z 0-9 -"), "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+                reason!(
+                    BadName as bad_characters(most = NAME_MAX, characters = "a-z 0-9 -"),
+                    "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"
+                ),
             ));
         }
         self.check_teams()?;
@@ -464,7 +483,7 @@ impl Resource for Trunk {
         self.auth.as_ref().map_or(Ok(()), Login::check)
     }
 
-    fn complete(
+    fn prepare(
         &mut self,
         former: Option<&Trunk>,
         _domain: &str,
@@ -472,28 +491,8 @@ impl Resource for Trunk {
     ) -> Result<(), ValidationError> {
         credentials::complete(&mut self.auth, former.and_then(|former| former.auth.as_ref()));
         self.complete_teams();
-        self.complete_dialect(former);
-        self.complete_signalling(former);
-        self.test = self
-            .test
-            .take()
-            .or_else(|| former?.test.clone())
-            .filter(|test| **test != TestSchedule::default());
-        crate::emergency::location::complete_name(
-            &mut self.tenant,
-            former.and_then(|one| one.tenant.as_ref()),
-        );
-        self.dtmf_fallback =
-            DtmfFallback::complete(self.dtmf_fallback, former.and_then(|one| one.dtmf_fallback));
-        self.follow_redirects = self.follow_redirects.or_else(|| former?.follow_redirects).filter(|is| !*is);
-        let known = former.and_then(|former| former.emergency_caller_id.as_ref());
-        crate::emergency::location::complete_name(&mut self.emergency_caller_id, known);
-        let known = former.and_then(|former| former.inbound_rate_deck.as_ref());
-        crate::emergency::location::complete_name(&mut self.inbound_rate_deck, known);
-        let known = former.and_then(|former| former.client_certificate.as_ref());
-        crate::emergency::location::complete_name(&mut self.client_certificate, known);
-        let location = self.emergency_location.or_else(|| former?.emergency_location);
-        self.emergency_location = location.filter(|location| *location != EmergencyLocation::None);
+        self.drop_presets_dialect();
+        self.drop_presets_source();
         self.emergency_preferred = self
             .emergency_preferred
             .or_else(|| former.filter(|_| self.teams.is_none())?.emergency_preferred)
@@ -531,13 +530,21 @@ impl Trunk {
         if self.country.len() > 3 || !self.country.bytes().all(|b| b.is_ascii_digit()) {
             return Err(ValidationError::new(
                 "country",
-                reason!(BadCountry as digits_between(least = 1, most = 3), "is not a country code of {least} to {most} digits, without '+'", was = "is no country code of 1 to 3 digits, without '+'"),
+                reason!(
+                    BadCountry as digits_between(least = 1, most = 3),
+                    "is not a country code of {least} to {most} digits, without '+'",
+                    was = "is no country code of 1 to 3 digits, without '+'"
+                ),
             ));
         }
         if self.codecs.len() > CODECS_MAX || !self.codecs.iter().all(|codec| is_token(codec)) {
             return Err(ValidationError::new(
                 "codecs",
-                reason!(BadList as expects(example = "PCMA"), "must be at most {CODECS_MAX} names such as {example}", was = "are not up to {CODECS_MAX} names such as PCMA"),
+                reason!(
+                    BadList as expects(example = "PCMA"),
+                    "must be at most {CODECS_MAX} names such as {example}",
+                    was = "are not up to {CODECS_MAX} names such as PCMA"
+                ),
             ));
         }
         let is_own = |name: &str| OWN_HEADERS.iter().any(|own| own.eq_ignore_ascii_case(name));

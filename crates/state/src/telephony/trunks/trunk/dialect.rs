@@ -175,15 +175,12 @@ impl Trunk {
         }
     }
 
-    /// Keeps the settings that older clients omit, and stores none that only repeats the preset.
-    pub(super) fn complete_dialect(&mut self, former: Option<&Trunk>) {
+    /// Stores no setting that only repeats the preset.
+    pub(super) fn drop_presets_dialect(&mut self) {
         let preset = self.preset.map(TrunkPreset::dialect).unwrap_or_default();
-        self.caller_in = self.caller_in.or_else(|| former?.caller_in).filter(|own| *own != preset.caller_in);
-        self.asserts = self.asserts.or_else(|| former?.asserts).filter(|own| *own != preset.asserts);
-        self.user_phone =
-            self.user_phone.or_else(|| former?.user_phone).filter(|own| *own != preset.user_phone);
-        let known = former.and_then(|former| former.from_domain.as_ref());
-        crate::emergency::location::complete_name(&mut self.from_domain, known);
+        self.caller_in.take_if(|own| *own == preset.caller_in);
+        self.asserts.take_if(|own| *own == preset.asserts);
+        self.user_phone.take_if(|own| *own == preset.user_phone);
     }
 
     pub(super) fn check_dialect(&self) -> Result<(), ValidationError> {
@@ -208,7 +205,10 @@ impl Trunk {
             if host.len() > 253 || !host.bytes().all(is_host) {
                 return Err(ValidationError::new(
                     field,
-                    reason!(BadHost as expects(example = "example.com"), "must be a host name without a port, such as {example}"),
+                    reason!(
+                        BadHost as expects(example = "example.com"),
+                        "must be a host name without a port, such as {example}"
+                    ),
                 ));
             }
         }

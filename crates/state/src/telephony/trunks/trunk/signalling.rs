@@ -61,23 +61,18 @@ impl Trunk {
         self.channels.is_some() || self.calls_per_second.is_some()
     }
 
-    pub(super) fn complete_signalling(&mut self, former: Option<&Trunk>) {
-        crate::emergency::location::complete_name(
-            &mut self.source,
-            former.and_then(|one| one.source.as_ref()),
-        );
+    pub(super) fn drop_presets_source(&mut self) {
         if self.source.as_deref() == Some(self.presets_source()) {
             self.source = None;
         }
-        self.calls_per_second =
-            self.calls_per_second.or_else(|| former?.calls_per_second).filter(|most| *most > 0);
-        self.dialog_hosts =
-            self.dialog_hosts.or_else(|| former?.dialog_hosts).filter(|hosts| *hosts != DialogHosts::From);
     }
 
     pub(super) fn check_signalling(&self) -> Result<(), ValidationError> {
         if self.calls_per_second.is_some_and(|most| most > CALLS_PER_SECOND_MAX) {
-            let reason = reason!(OutOfRange as at_most(most = CALLS_PER_SECOND_MAX), "must be at most {CALLS_PER_SECOND_MAX}");
+            let reason = reason!(
+                OutOfRange as at_most(most = CALLS_PER_SECOND_MAX),
+                "must be at most {CALLS_PER_SECOND_MAX}"
+            );
             return Err(ValidationError::new("calls_per_second", reason));
         }
         let has_connections =
@@ -134,8 +129,9 @@ mod tests {
 
     fn completed(settings: Value, former: &Trunk) -> Trunk {
         let mut new = trunk(settings);
-        new.complete_dialect(Some(former));
-        new.complete_signalling(Some(former));
+        new.keep_omitted(Some(former));
+        new.drop_presets_dialect();
+        new.drop_presets_source();
         new
     }
 
