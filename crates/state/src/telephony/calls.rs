@@ -27,6 +27,7 @@ pub(crate) mod parties;
 pub(crate) mod salvage;
 pub(crate) mod scheduled_call;
 pub(crate) mod scheduler;
+mod steps;
 mod tenure;
 pub(crate) mod timeline;
 pub(crate) mod trail;

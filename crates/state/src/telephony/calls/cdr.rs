@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::lifecycle::{call_info, clamp_time};
-use super::scheduler::end_scheduled_call;
+use super::lifecycle::clamp_time;
+use super::steps::close_call;
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::{Billing, CarrierCost, InboundUsage, nearest_second};
 use crate::bounds::truncate_party;
@@ -16,7 +16,7 @@ use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::phones::endpoint::{PartyMedia, endpoints};
+use crate::phones::endpoint::{Endpoint, PartyMedia};
 use crate::tables::State;
 use crate::trunks::CarrierResponse;
 
@@ -95,35 +95,41 @@ pub(crate) fn finish_call_at(
     count
 }
 
-/// Like [`finish_call_at`], but the caller names the parties in the events.
-pub(super) fn close_call(
+/// What a call's CDRs need from the records that its end removes first.
+#[derive(Default)]
+pub(super) struct CdrFacts {
+    inbound_trunk: String,
+    inbound_call_id: Option<String>,
+    pub(super) endpoints: Vec<Endpoint>,
+    pub(super) stream_attempts: BTreeMap<u32, Attempt>,
+    /// The call is that of a supervisor who has taken over an inbound call.
+    pub(super) took_inbound_call: bool,
+}
+
+impl CdrFacts {
+    pub(super) fn of(state: &State, id: CallId) -> CdrFacts {
+        let inbound_trunk =
+            state.calls.active.get(&id).map_or_else(String::new, |call| state.calls.inbound_trunk(call));
+        CdrFacts { inbound_trunk, inbound_call_id: state.calls.inbound_call_id(id), ..CdrFacts::default() }
+    }
+}
+
+/// Ends the call's attempts, and settles and publishes a CDR for each. Returns the cause of the last one.
+pub(super) fn write_cdrs(
     state: &mut State,
     step: &mut ApplyStep<'_>,
-    id: CallId,
-    cause: Option<Cause>,
-    at: ClusterTime,
+    call: &mut Call,
+    facts: CdrFacts,
+    (cause, at): (Option<Cause>, ClusterTime),
     media: &[PartyMedia],
-) -> u32 {
-    let inbound_trunk =
-        state.calls.active.get(&id).map_or_else(String::new, |call| state.calls.inbound_trunk(call));
-    let mut inbound_call_id = state.calls.inbound_call_id(id);
-    state.streams.remove_streams(&state.calls, step, id);
-    let mut endpoints = endpoints(&state.common, &state.calls, &state.registrations, id);
-    crate::registrations::verdicts::note_end(state, id, at);
-    state.calls.note_parting(&state.common, id);
-    let Some(mut call) = state.take_call(id) else { return 0 };
-    let mut stream_attempts = call.attempts.split_off(crate::streams::STREAM_ATTEMPTS.start());
-    state.queues.leave_queue(&state.common, &state.calls, step, &mut call);
-    let room = call.participant.as_ref().map(|participant| participant.room.clone());
-    state.conferences.leave_conference(&state.common, &state.calls, step, &mut call);
-    room.iter().for_each(|room| state.start_conference_recording(step, call.tenant, room));
-    let was_paused = crate::recordings::pause::is_paused(&call);
-    state.recordings.end_recording(step, &mut call);
-    if was_paused {
-        crate::recordings::conversation::follow_pauses(state, step, call.tenant);
-    }
-    let took_inbound_call = call.monitor.as_ref().is_some_and(|monitor| monitor.is_inbound);
-    state.end_monitor(step, &mut call);
+) -> Cause {
+    let CdrFacts {
+        inbound_trunk,
+        mut inbound_call_id,
+        mut endpoints,
+        mut stream_attempts,
+        took_inbound_call,
+    } = facts;
     // An inbound call that was forwarded to the PSTN gets a CDR of its own, besides the outbound ones.
     let is_forwarded = !legacy::omits_inbound_cdr(state)
         && call.direction == CallDirection::Inbound
@@ -145,13 +151,13 @@ pub(super) fn close_call(
     let currency = state.tenant(call.tenant).map_or_else(String::new, |t| t.currency.clone());
     let mut last = Cause::Internal;
     let with_endpoints = call.attempt_with_endpoints();
-    let mut inbound_cost = cost_of_inbound_call(&call, step.now);
+    let mut inbound_cost = cost_of_inbound_call(call, step.now);
     for attempt in call.attempts.values() {
         if !call.is_trunk_test() {
             state.trunks.record_attempt_end(&state.common, step, attempt);
         }
-        let mut cdr = cdr_of(&call, attempt, &currency, step.now);
-        state.name_originator(&call, &mut cdr);
+        let mut cdr = cdr_of(call, attempt, &currency, step.now);
+        state.name_originator(call, &mut cdr);
         if took_inbound_call && attempt.by.is_none() && attempt.to != call.to && !attempt.is_stream() {
             show_as_inbound(&state.common, &mut cdr);
         }
@@ -164,7 +170,7 @@ pub(super) fn close_call(
             cdr.set_endpoints(std::mem::take(&mut endpoints), media);
         }
         if call.attempts.keys().next() == Some(&attempt.number) {
-            cdr.summary = CallSummary::of(&state.common, &call, &cdr);
+            cdr.summary = CallSummary::of(&state.common, call, &cdr);
         }
         if legacy::omits_tried_carriers(state) {
             cdr.carriers.clear();
@@ -175,12 +181,7 @@ pub(super) fn close_call(
         state.billing.settle(&state.common, step, &mut cdr, call.initiator(call.payer(attempt)));
         step.effects.push(Publication::Cdr(Box::new(cdr)));
     }
-    step.event(Some(call.tenant), EventKind::CallEnded(call_info(&call), last));
-    end_scheduled_call(&mut state.common, &mut state.queues, step, &call, last);
-    let parties = call.attempts.values().map(|attempt| &attempt.to).chain([&call.from]);
-    crate::queues::presence::follow(state, call.tenant, parties.map(|party| party.number.as_str()));
-    state.distribute_calls(step, call.tenant);
-    u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
+    last
 }
 
 /// The carrier's cost of an inbound call, and the attempt whose CDR has it.

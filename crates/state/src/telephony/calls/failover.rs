@@ -13,7 +13,8 @@ use std::collections::BTreeMap;
 use tandem_callflow::reason;
 
 use super::cdr::finish_call_at;
-use super::lifecycle::{call_info, store_changed, validate_change};
+use super::lifecycle::{call_info, validate_change};
+use super::steps::store_changed;
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, CallChange, CallPhase, Calls, Cause, legacy};

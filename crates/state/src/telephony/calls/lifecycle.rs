@@ -7,20 +7,17 @@ mod check;
 
 use tandem_callflow::reason;
 
-use super::cdr::close_call;
+use super::steps::{admit, close_call, store_changed};
 use crate::apply::ApplyStep;
 use crate::billing::reservation::SPEND_CAP_SUFFIX;
 use crate::bounds::*;
 use crate::calls::{
-    Attempt, AttemptEnd, Call, CallChange, CallDirection, CallEvent, CallPhase, Calls, Invite, LegRecord,
-    NewCall, legacy,
+    Attempt, AttemptEnd, Call, CallChange, CallEvent, CallPhase, Calls, Invite, LegRecord, NewCall, legacy,
 };
 use crate::config::{Common, ScheduledCall};
 use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::phones::endpoint::remember_endpoints;
-use crate::shares::{Share, TenantShares};
 use crate::tables::State;
 use crate::trunks::CarrierResponse;
 use crate::trunks::channels::check_pbx_channels;
@@ -82,44 +79,7 @@ impl State {
         };
         let change = validate_change(self, &call, &new_call.change, step.now);
         let change = change.inspect_err(|refusal| limit_hit(step, new_call.tenant, refusal))?;
-        let is_emergency = self.is_emergency(new_call.tenant, &new_call.to.number);
-        if !is_emergency && self.calls.has_copy_of(&self.common, &call, &new_call.change.legs) {
-            return Err(Refusal::merged_invite());
-        }
-        if self.commerce.is_call_suspended(
-            &self.common,
-            &self.emergency,
-            new_call.tenant,
-            new_call.direction,
-            &new_call.to.number,
-        ) {
-            return Err(Refusal::Suspended);
-        }
-        if is_emergency {
-            self.commerce.allow_emergency_callback(&self.common, new_call.tenant);
-        }
-        let used = match limits.calls {
-            Some(_) => self.calls.slots_of(&self.common, new_call.tenant),
-            None => self.calls.count_of(new_call.tenant),
-        };
-        let is_called_back =
-            || !self.emergency.calls().called_back_at(call.tenant, &call.to.number).is_empty();
-        let share = || TenantShares::of(&self.common, &self.commerce, new_call.tenant).limit(Share::Calls);
-        if let Some(limit) = limits.calls.or_else(share).filter(|_| !is_emergency && !is_called_back())
-            && used >= limit
-        {
-            return Err(step.limit_hit(new_call.tenant, "calls", limit));
-        }
-        let (placed, limit) = self.calls.calls_placed(&self.common, new_call.tenant, &call.from.number);
-        // The first state machine version has no per-extension limit.
-        let is_counted = call.direction != CallDirection::Inbound && !call.is_callback() && !is_emergency;
-        if !legacy::predates_extension_limit(self) && is_counted && placed >= limit {
-            return Err(step.limit_hit(new_call.tenant, "calls of one extension", limit));
-        }
-        if let Some(subject) = call.program.pin_extension() {
-            self.common.try_pin(step, call.tenant, subject, &call.from.number)?;
-        }
-        self.common.start_scheduled_call(&call)?;
+        admit(self, step, new_call, &call, limits.calls)?;
         step.event(Some(new_call.tenant), EventKind::CallCreated(call_info(&call)));
         let epoch = call.epoch;
         store_changed(self, step, change, new_call.change.event);
@@ -265,79 +225,6 @@ pub(crate) fn validate_change(
     Ok(ChangedCall { call, legs, removed_legs })
 }
 
-pub(crate) fn store_changed(
-    state: &mut State,
-    step: &mut ApplyStep<'_>,
-    mut changed: ChangedCall,
-    event: Option<CallEvent>,
-) {
-    state.calls.follow_leg_controls(step, &mut changed.call, &changed.legs);
-    remember_endpoints(
-        &state.common,
-        &state.calls,
-        &state.registrations,
-        &mut changed.call,
-        &changed.removed_legs,
-    );
-    let tenant = changed.call.tenant;
-    let room = |call: &Call| call.participant.as_ref().map(|participant| participant.room.clone());
-    let left = state.calls.active.get(&changed.call.id).and_then(room);
-    let changes_parties = state.calls.changes_parties(&changed.call);
-    if changes_parties {
-        state.calls.note_parting(&state.common, changed.call.id);
-    }
-    for id in changed.removed_legs {
-        state.calls.take_leg(&mut state.trunks, tenant, id);
-    }
-    for leg in changed.legs {
-        state.calls.note_caller(&state.common, &changed.call, &leg);
-        state.calls.put_leg(&mut state.trunks, tenant, leg);
-    }
-    if changes_parties {
-        state.calls.note_meeting(&state.common, &changed.call);
-    }
-    if let Some(event) = event {
-        step.event(Some(changed.call.tenant), event_kind(event, call_info(&changed.call)));
-    }
-    state.billing.count_calls_for_fraud(&state.common, &state.calls, step, &changed.call);
-    state.billing.count_barred_attempts(&state.common, &state.calls, step, &changed.call);
-    state.trunks.record_carrier_responses(&state.common, &state.calls, step, &changed.call);
-    state.trunks.count_call_starts(
-        &state.common,
-        state.calls.active.get(&changed.call.id),
-        &changed.call,
-        step.now,
-    );
-    let mut call = changed.call;
-    state.queues.sync_queue(&mut state.common, &state.calls, step, &mut call);
-    state.conferences.sync_conference(
-        &mut state.common,
-        &state.calls,
-        &state.nodes,
-        &mut state.queues,
-        step,
-        &mut call,
-    );
-    crate::recordings::legacy::sync_separately(state, step, &mut call);
-    state.calls.note_callers_departure(&state.common, &mut call);
-    state.calls.sync_monitor(&state.common, step, &mut call);
-    super::timeline::note_progress(&state.common, &state.calls, step.now, &mut call);
-    for skipped in crate::queues::unavailable::skipped_agents(state, &call).unwrap_or_default() {
-        call.timeline.note(step.now.since_ms(call.start), skipped);
-    }
-    let (entered, id) = (room(&call), call.id);
-    let former_step = state.calls.active.get(&id).and_then(Call::streaming_step);
-    state.put_call(call);
-    if !crate::recordings::legacy::records_links_separately(state) {
-        crate::recordings::conversation::sync(state, step, id);
-    }
-    state.sync_streams(step, id, former_step);
-    if left != entered {
-        left.iter().chain(&entered).for_each(|room| state.start_conference_recording(step, tenant, room));
-    }
-    state.distribute_calls(step, tenant);
-}
-
 /// Emits `limit.hit` if the refusal is due to a spend limit.
 fn limit_hit(step: &mut ApplyStep<'_>, tenant: TenantId, refusal: &Refusal) {
     if let Refusal::SpendLimit(name) = refusal {
@@ -349,8 +236,8 @@ fn limit_hit(step: &mut ApplyStep<'_>, tenant: TenantId, refusal: &Refusal) {
 
 pub(crate) struct ChangedCall {
     pub(crate) call: Call,
-    legs: Vec<LegRecord>,
-    removed_legs: Vec<LegId>,
+    pub(super) legs: Vec<LegRecord>,
+    pub(super) removed_legs: Vec<LegId>,
 }
 
 /// Clamps `at` between the two bounds; `earliest` wins if they are reversed.
@@ -417,7 +304,7 @@ pub(crate) fn call_info(call: &Call) -> CallInfo {
     }
 }
 
-fn event_kind(event: CallEvent, call_info: CallInfo) -> EventKind {
+pub(super) fn event_kind(event: CallEvent, call_info: CallInfo) -> EventKind {
     match event {
         CallEvent::Ringing => EventKind::CallRinging(call_info),
         CallEvent::Answered => EventKind::CallAnswered(call_info),

@@ -110,8 +110,10 @@ fn invalid_settings_are_refused() {
 #[test]
 fn a_loop_and_a_group_without_members_get_a_warning() {
     let mut state = with_group(json!({"members": [{"to": "101"}], "overflow": {"ring_group": "back"}}));
-    let warnings =
-        |state: &State| crate::Message::texts(&state.find::<RingGroup>(ACME, "front").unwrap().warnings(state, ACME)).join("; ");
+    let warnings = |state: &State| {
+        crate::Message::texts(&state.find::<RingGroup>(ACME, "front").unwrap().warnings(state, ACME))
+            .join("; ")
+    };
     for (next, is_loop) in [("back", false), ("front", true)] {
         let back = RingGroup { name: "back".into(), ..group(json!({"overflow": {"ring_group": next}})) };
         commit(&mut state, configure(vec![ConfigChange::put("acme", back)])).unwrap();
