@@ -153,7 +153,7 @@ impl BundleEdit {
     /// Stores the new index, and returns the command that takes it.
     pub async fn finish(mut self, change: BundleChange) -> Result<Command, StoreFileError> {
         let bytes: Vec<u8> = self.rows.iter().flat_map(frame_of).collect();
-        let index = crate::storage::files::hash_of(&bytes);
+        let index = tandem_storage::files::hash_of(&bytes);
         if !bytes.is_empty() && Some(index) != self.index {
             self.cluster.store_file(bytes).await?;
         }

@@ -33,10 +33,10 @@ use crate::node::Node;
 use crate::recovery::backup::{BackupError, BackupHead, MissingFiles};
 use crate::rpc::Method;
 use crate::rpc::peer::{PeerError, PeerHandler};
-use crate::storage::archive::Archive;
-use crate::storage::files::has_free_space;
 pub use errors::{HashError, InviteError, MemberError, ProposeError, ReadError, RotateError, StartError};
 use start::Running;
+use tandem_storage::archive::Archive;
+use tandem_storage::files::has_free_space;
 
 /// A handle to this node's cluster runtime. Clones share it. Call [`Cluster::shutdown`] before dropping the last one.
 #[derive(Clone)]
@@ -386,7 +386,7 @@ impl Cluster {
 
     /// Fault injection for this node's disk.
     #[cfg(feature = "faults")]
-    pub fn disk_faults(&self) -> crate::storage::disk::faults::Faults {
+    pub fn disk_faults(&self) -> tandem_storage::disk::faults::Faults {
         self.running.faults.clone()
     }
 

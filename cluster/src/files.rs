@@ -18,10 +18,10 @@ use tandem_encoding::{Record, encode};
 use tandem_state::bounds::FILE_MAX;
 use tandem_state::bundles::{BundleKey, FileRef};
 use tandem_state::{FileHash, NodeId, Role};
+use tandem_storage::files::{has_free_space, hash_of};
 
 use crate::node::Node;
 use crate::rpc::Method;
-use crate::storage::files::{has_free_space, hash_of};
 use crate::version::read_message;
 pub(crate) use released::ReleasedFiles;
 pub use remote::RemoteFiles;

@@ -7,6 +7,10 @@ use tandem_encoding::encode;
 use tandem_state::NodeId;
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::archive::Stream;
+use tandem_storage::archive::gaps::Gap;
+use tandem_storage::archive::record::StoredRecord;
+use tandem_storage::fetch::{Fetch, Fetched, next_records};
+use tandem_storage::files::has_free_space;
 use tokio::sync::watch;
 
 use crate::diagnostics::status::{JoinStep, Joining};
@@ -14,10 +18,6 @@ use crate::node::Node;
 use crate::rpc::Method;
 use crate::rpc::client::Peers;
 use crate::shared::Shared;
-use crate::storage::archive::gaps::Gap;
-use crate::storage::archive::record::StoredRecord;
-use crate::storage::fetch::{Fetch, Fetched, next_records};
-use crate::storage::files::has_free_space;
 use crate::version::read_message;
 
 const CHECK: &str = "history";

@@ -25,14 +25,8 @@ tandem_state::before_version! { 5:
 }
 
 tandem_state::before_version! { 6:
-    /// A node may still be downgraded to a release that knows no closed periods, and would erase nothing from them.
-    pub(crate) fn keeps_one_index;
-    /// Such a release would take a gap in the archive for damage.
-    pub(crate) fn fetches_history_first;
-    /// Such a release cannot restore an incremental backup.
+    /// A node may still be downgraded to a release that cannot restore an incremental backup.
     pub(crate) fn backs_up_whole;
-    /// Such a release cannot read a command that names the queue log.
-    pub(crate) fn lacks_queue_log;
 }
 
 /// Whether this node acts as a release that cannot read encrypted data, as in a test of upgrades.

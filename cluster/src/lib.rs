@@ -4,7 +4,7 @@
 //! over its own framed RPC, and batches and timestamps proposals on the leader. It provides immutable views of the
 //! state, an event feed and archive queries. Start reading at [`Cluster`], then `proposals`, `raft` and `rpc`.
 //!
-//! It must not depend on SIP, RTP, actors or HTTP. It is the only crate that uses openraft and sled.
+//! It must not depend on SIP, RTP, actors or HTTP. It is the only crate that uses openraft.
 
 mod alerts;
 mod bundles;
@@ -32,7 +32,6 @@ mod security;
 mod shared;
 #[cfg(feature = "faults")]
 pub mod sim;
-mod storage;
 mod survival;
 mod version;
 
@@ -93,8 +92,8 @@ pub use security::ca_replacement::ReplaceCaError;
 pub use security::storage_key::{
     DataDirectory, KeyLocation, MessageKey, STORAGE_KEY_FILE, create_storage_key,
 };
-pub use storage::archive::Archive;
-#[cfg(feature = "faults")]
-pub use storage::files::limit_free_space;
-pub use storage::{archive, disk};
 pub use survival::{PublicPeers, SurvivalStatus};
+pub use tandem_storage::archive::Archive;
+#[cfg(feature = "faults")]
+pub use tandem_storage::files::limit_free_space;
+pub use tandem_storage::{archive, disk};

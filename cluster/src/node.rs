@@ -8,6 +8,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use openraft::{RaftMetrics, ReadPolicy};
 use tandem_state::{NodeId, NodeRecord};
+use tandem_storage::archive::Archive;
+use tandem_storage::files::Files;
+use tandem_storage::health::Health;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
@@ -44,9 +47,6 @@ use crate::security::ca_replacement::Participant;
 use crate::security::encryption::Encryption;
 use crate::security::secrets::Secrets;
 use crate::shared::Shared;
-use crate::storage::archive::Archive;
-use crate::storage::files::Files;
-use crate::storage::health::Health;
 use crate::version::read_message;
 
 /// The state shared by the node's background tasks and its RPC service.

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tandem_state::alerts::{Alert, AlertKind};
+use tandem_storage::archive::SegmentId;
+use tandem_storage::archive::record::{STREAMS, directory};
+use tandem_storage::segment::{SegmentError, replace_file};
 use tokio::runtime::Handle;
 
 use crate::history::PeerFetch;
 use crate::node::Node;
-use crate::storage::archive::SegmentId;
-use crate::storage::archive::record::{STREAMS, directory};
-use crate::storage::segment::{SegmentError, replace_file};
 
 /// The check under which a node warns of damage that it has not repaired.
 pub const DAMAGE_CHECK: &str = "damaged data";

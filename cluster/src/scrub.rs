@@ -9,13 +9,13 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tandem_state::archive::Stream;
 use tandem_state::{FileHash, TenantId};
+use tandem_storage::archive::StreamScrub;
+use tandem_storage::archive::record::STREAMS;
+use tandem_storage::segment::{SegmentError, replace_file};
 use tokio::time::Instant;
 
 use crate::leadership::clock::wall_s;
 use crate::node::Node;
-use crate::storage::archive::StreamScrub;
-use crate::storage::archive::record::STREAMS;
-use crate::storage::segment::{SegmentError, replace_file};
 
 const DAY_S: u64 = 24 * 3600;
 /// From the start of one pass to that of the next.

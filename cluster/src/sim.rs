@@ -4,8 +4,8 @@
 //! interval, and calls [`Network::advance`] before each round. Time is therefore equal on all hosts, and advances only
 //! when all tasks are idle. A power cut drops the runtime.
 //!
-//! There are four hooks: [`crate::leadership::clock`], [`crate::rpc::net`], [`crate::storage::thread`] and
-//! [`crate::storage::disk`]. Each checks whether the current thread belongs to a [`Host`]. Files (which are real, and
+//! There are four hooks: [`crate::leadership::clock`], [`crate::rpc::net`], [`tandem_storage::thread`] and
+//! [`tandem_storage::disk`]. Each checks whether the current thread belongs to a [`Host`]. Files (which are real, and
 //! only truncated), the sled index, randomness and TLS are not simulated.
 
 mod network;
@@ -19,7 +19,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 pub use network::{Listener, MachineId, Network};
 pub use stream::Stream;
 
-use crate::storage::disk::faults::Faults;
+use tandem_storage::disk::faults::Faults;
+use tandem_storage::thread::IS_SIMULATED;
 
 /// A simulated host. Clones share it.
 #[derive(Debug, Clone)]
@@ -54,6 +55,7 @@ pub struct Entered(Option<Host>);
 
 impl Drop for Entered {
     fn drop(&mut self) {
+        IS_SIMULATED.set(self.0.is_some());
         CURRENT_HOST.set(self.0.take());
     }
 }
@@ -68,6 +70,7 @@ impl Host {
     /// Makes the current thread run as this host.
     #[must_use]
     pub fn enter(&self) -> Entered {
+        IS_SIMULATED.set(true);
         Entered(CURRENT_HOST.replace(Some(self.clone())))
     }
 

@@ -18,6 +18,7 @@ use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::emergency::EmergencyCall;
 use tandem_state::survival::{JournalEntry, Lone, Situation, Survivor};
 use tandem_state::{ClusterTime, Command, Incarnation, NodeId, State};
+use tandem_storage::segment::SegmentError;
 use tokio::sync::broadcast;
 
 use self::file::JournalFile;
@@ -27,7 +28,6 @@ use crate::cluster::{Cluster, Committed};
 use crate::feed::FeedItem;
 use crate::leadership::clock::{boot_us, wall_ms};
 use crate::node::Node;
-use crate::storage::segment::SegmentError;
 
 /// How many feed items the follower of the copy may lag.
 const FEED_ITEMS: usize = 1_024;

@@ -1,19 +1,10 @@
-//! The newest state machine version that this process supports, and version-aware decoding.
+//! Commands and snapshots of other state machine versions.
 
-use tandem_encoding::{ApplyVersion, DecodeError, Record, decode, decode_skipping};
+use tandem_encoding::{ApplyVersion, Record};
 use tandem_state::snapshot::SnapshotError;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, Principal, Refusal};
-
-/// Decodes data that is stored and applied. Fields that a later release added are an error.
-pub(crate) fn read_stored<T: Record>(bytes: &[u8]) -> Result<T, DecodeError> {
-    decode(bytes, ApplyVersion(newest()))
-}
-
-/// Whether decoding failed on a field or variant of a later release.
-pub(crate) fn is_newer(error: &DecodeError) -> bool {
-    matches!(error, DecodeError::UnknownField { .. } | DecodeError::UnknownVariant { .. })
-}
+pub(crate) use tandem_storage::version::{is_newer, newest, read_message, read_stored};
 
 /// Whether a snapshot cannot be read because a later release wrote it.
 pub(crate) fn is_newer_snapshot(error: &SnapshotError) -> bool {
@@ -24,11 +15,6 @@ pub(crate) fn is_newer_snapshot(error: &SnapshotError) -> bool {
         SnapshotError::Unreadable(error) => is_newer(error),
         SnapshotError::Corrupt(_) => false,
     }
-}
-
-/// Decodes a message from a peer. Fields that a later release added are skipped.
-pub(crate) fn read_message<T: Record>(bytes: &[u8]) -> Result<T, DecodeError> {
-    decode_skipping(bytes, ApplyVersion(newest()))
 }
 
 /// Downgrades a command to the active state machine version before it enters the Raft log, so that every member can
@@ -58,23 +44,4 @@ pub(crate) fn needed_by(principal: &Principal, command: &Command, active: u16) -
     };
     let needed = || (active..NEWEST_APPLY_VERSION).find(is_lossless).unwrap_or(NEWEST_APPLY_VERSION);
     is_request.then(needed).filter(|needed| *needed > active)
-}
-
-/// The newest state machine version of this release.
-#[cfg(not(feature = "faults"))]
-pub(crate) fn newest() -> u16 {
-    NEWEST_APPLY_VERSION
-}
-
-/// The newest state machine version of this release. A test build emulates an older release if `TANDEM_APPLY_VERSION`
-/// is set.
-#[cfg(feature = "faults")]
-pub(crate) fn newest() -> u16 {
-    use std::sync::LazyLock;
-    use tandem_state::tables::FIRST_APPLY_VERSION;
-    static NEWEST: LazyLock<u16> = LazyLock::new(|| {
-        let requested = std::env::var("TANDEM_APPLY_VERSION").ok().and_then(|text| text.parse().ok());
-        requested.unwrap_or(NEWEST_APPLY_VERSION).clamp(FIRST_APPLY_VERSION, NEWEST_APPLY_VERSION)
-    });
-    *NEWEST
 }

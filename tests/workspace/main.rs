@@ -32,7 +32,7 @@ const API: &[&str] = &[
 ];
 
 /// The workspace crates that each crate may depend on.
-const EDGES: [(&str, &[&str]); 28] = [
+const EDGES: [(&str, &[&str]); 29] = [
     ("tandem-sandbox", &[]),
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),
@@ -50,7 +50,11 @@ const EDGES: [(&str, &[&str]); 28] = [
         &["tandem-callflow", "tandem-fair-slots", "tandem-sip", "tandem-media", "tandem-state"],
     ),
     ("tandem-transport", &["tandem-fair-slots", "tandem-sip", "tandem-media"]),
-    ("tandem-cluster", &["tandem-fair-slots", "tandem-encoding", "tandem-reports", "tandem-state"]),
+    ("tandem-storage", &["tandem-encoding", "tandem-reports", "tandem-state"]),
+    (
+        "tandem-cluster",
+        &["tandem-fair-slots", "tandem-encoding", "tandem-reports", "tandem-state", "tandem-storage"],
+    ),
     (
         "tandem-integrations",
         &[
@@ -145,7 +149,7 @@ const EDGES: [(&str, &[&str]); 28] = [
 /// The only crates that may depend on each of these libraries.
 const OWNERS: [(&str, &[&str]); 3] = [
     ("openraft", &["tandem-cluster"]),
-    ("sled", &["tandem-cluster"]),
+    ("sled", &["tandem-storage"]),
     ("ractor", &["tandem-actors", "tandem"]),
 ];
 

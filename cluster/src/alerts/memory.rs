@@ -9,12 +9,12 @@ use tandem_encoding::{Record, encode};
 use tandem_state::RefusedCall;
 use tandem_state::alerts::log::AlertRecord;
 use tandem_state::emergency::EmergencyCall;
+use tandem_storage::checked_file;
+use tandem_storage::segment::SegmentError;
 
 use super::PeerAlert;
 use super::sent::PeerRow;
 use crate::node::Node;
-use crate::storage::checked_file;
-use crate::storage::segment::SegmentError;
 
 const FILE: &str = "alerts";
 const INTERVAL: Duration = Duration::from_millis(500);

@@ -5,13 +5,13 @@ use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::archive::Stream;
 use tandem_state::config::{CdrFeed, Kind};
 use tandem_state::nodes::clock::span;
+use tandem_storage::files::{DiskSpace, RESERVE};
+use tandem_storage::growth::Growth;
 
 use crate::diagnostics::doctor::{self, Finding, Level};
 use crate::diagnostics::reconciliation::ReconciliationResult;
 use crate::leadership::clock::wall_s;
 use crate::node::Node;
-use crate::storage::files::{DiskSpace, RESERVE};
-use crate::storage::growth::Growth;
 
 /// A feed is behind if its next CDR is older than this.
 const FEED_DELAY_MAX_MS: u64 = 5 * 60_000;

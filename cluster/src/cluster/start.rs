@@ -8,6 +8,12 @@ use std::time::Duration;
 
 use openraft::{BasicNode, Config, SnapshotPolicy};
 use tandem_state::{Incarnation, NodeEpoch, NodeRecord};
+use tandem_storage::archive::store::{ArchiveStore, ArchiveSync};
+use tandem_storage::disk::Disk;
+use tandem_storage::fetch::Fetch;
+use tandem_storage::files::Files;
+use tandem_storage::health::Health;
+use tandem_storage::segment::SegmentError;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
@@ -52,12 +58,6 @@ use crate::security::encryption::Encryption;
 use crate::security::secrets::{Secrets, SecretsError, was_removed};
 use crate::security::{keys, renewal};
 use crate::shared::Shared;
-use crate::storage::archive::store::{ArchiveStore, ArchiveSync};
-use crate::storage::disk::Disk;
-use crate::storage::fetch::Fetch;
-use crate::storage::files::Files;
-use crate::storage::health::Health;
-use crate::storage::segment::SegmentError;
 use crate::version;
 
 /// A running node and the resources that shutdown releases.
@@ -68,7 +68,7 @@ pub(crate) struct Running {
     archive: ArchiveSync,
     lock: Mutex<Option<DirectoryLock>>,
     #[cfg(feature = "faults")]
-    pub(crate) faults: crate::storage::disk::faults::Faults,
+    pub(crate) faults: tandem_storage::disk::faults::Faults,
 }
 
 /// The disk that the stores write to.
@@ -109,7 +109,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     #[cfg(feature = "faults")]
     let disk = faults.disk();
     #[cfg(not(feature = "faults"))]
-    let disk = crate::storage::disk::system();
+    let disk = tandem_storage::disk::system();
     let storage = Storage { disk, health: Arc::default(), encryption: Arc::clone(&encryption) };
     let health = Arc::clone(&storage.health);
     let (stores, files) = open_stores(data, config.timing, storage).await?;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use tandem_state::{ClusterId, NodeId, Role};
+pub use tandem_storage::health::StorageState;
 
 /// The cluster as one node sees it. Serialises to what `cluster status -o json` prints.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -189,41 +190,6 @@ impl Joining {
     pub fn at(step: JoinStep, done: u64, all: u64) -> Joining {
         let percent = done.saturating_mul(100).checked_div(all).unwrap_or(100).min(100);
         Joining { step, percent: u8::try_from(percent).unwrap_or(100) }
-    }
-}
-
-/// The state of a node's disk, from best to worst.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum StorageState {
-    /// The node doesn't answer.
-    #[default]
-    #[n(1)]
-    Unknown,
-    /// Writes succeed.
-    #[n(2)]
-    Ok,
-    /// Flushes take too long. A leader in this state steps down.
-    #[n(3)]
-    Slow,
-    /// The disk is full. The node acknowledges nothing until space is freed.
-    #[n(4)]
-    Full,
-    /// Writes fail. The node acknowledges nothing, and exits if the errors persist.
-    #[n(5)]
-    Failing,
-}
-
-impl StorageState {
-    /// The name used in output, logs and metric labels.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            StorageState::Unknown => "unknown",
-            StorageState::Ok => "ok",
-            StorageState::Slow => "slow",
-            StorageState::Full => "full",
-            StorageState::Failing => "failing",
-        }
     }
 }
 

@@ -1,27 +1,14 @@
 //! Reads files that have moved to an object store. This crate has no HTTP, so the binary supplies the reader.
 
-use std::fmt;
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
 use tandem_state::FileHash;
 use tandem_state::bundles::FileRef;
+use tandem_storage::files::PART;
+pub use tandem_storage::files::RemoteFiles;
 
 use crate::Cluster;
 use crate::node::Node;
-use crate::storage::files::PART;
-
-/// The reader of moved files.
-pub trait RemoteFiles: Send + Sync {
-    /// The verified content of a file, within a bounded time. `None` if its store cannot supply it.
-    fn read(&self, file: FileRef) -> BoxFuture<'_, Option<Arc<Vec<u8>>>>;
-}
-
-impl fmt::Debug for dyn RemoteFiles {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("RemoteFiles")
-    }
-}
 
 impl Cluster {
     /// Lets [`Cluster::file`] and [`Cluster::file_part`] read moved files. Only the first call has an effect.

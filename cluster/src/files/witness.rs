@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 
 use tandem_state::bundles::FileRef;
 use tandem_state::{FileHash, Role, State};
+use tandem_storage::files::hash_of;
 
 use crate::node::Node;
-use crate::storage::files::hash_of;
 
 /// The referenced files that a node with this role keeps.
 pub(super) fn kept_files(state: &State, role: Role) -> BTreeSet<FileHash> {

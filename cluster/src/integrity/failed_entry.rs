@@ -11,9 +11,9 @@ use std::time::Duration;
 
 use tandem_state::bounds::truncate;
 use tandem_state::{Applied, Batch, Command, Proposal, State};
+use tandem_storage::segment::{SegmentError, replace_file};
 
 use crate::node::Node;
-use crate::storage::segment::{SegmentError, replace_file};
 
 const FILE: &str = "refused-entries";
 const PANIC_TEXT_MAX: usize = 200;

@@ -7,11 +7,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use tandem_state::alerts::{Alert, AlertKind};
+use tandem_storage::segment::{SegmentError, replace_file};
 use tokio::sync::watch;
 
 use super::failed_entry::FailedEntry;
 use crate::node::Node;
-use crate::storage::segment::{SegmentError, replace_file};
 
 /// Holds the reason for a divergence, so that a restart does not end the halt.
 const DIVERGED_FILE: &str = "diverged";

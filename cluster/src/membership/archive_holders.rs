@@ -8,12 +8,12 @@ use std::time::Duration;
 use tandem_encoding::encode;
 use tandem_state::NodeId;
 use tandem_state::archive::StreamHead;
+use tandem_storage::archive::STILL_VERIFYING;
+use tandem_storage::archive::record::STREAMS;
 
 use crate::node::Node;
 use crate::rpc::Method;
 use crate::rpc::service::Pong;
-use crate::storage::archive::STILL_VERIFYING;
-use crate::storage::archive::record::STREAMS;
 use crate::version::read_message;
 
 /// A node's verified stream heads, or why it cannot report them. An older release reports fewer streams.

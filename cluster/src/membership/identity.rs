@@ -15,9 +15,9 @@ pub(crate) use base16ct::lower::encode_string as to_hex;
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use tandem_state::{ClusterId, Incarnation, NodeId, Role};
+use tandem_storage::segment::{SegmentError, replace_file, sync_directory};
 
 use super::lost::{LostNode, Progress};
-use crate::storage::segment::{SegmentError, replace_file, sync_directory};
 
 /// A random id that `force-quorum` generates. Two survivors that are forced separately reach the same generation, and
 /// only this id distinguishes their clusters. 0 if no quorum was forced, or if a release without fork ids forced it.

@@ -7,9 +7,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tandem_storage::checked_file;
+use tandem_storage::segment::SegmentError;
+
 use crate::node::Node;
-use crate::storage::checked_file;
-use crate::storage::segment::SegmentError;
 
 const FILE: &str = "log-floor";
 const INTERVAL: Duration = Duration::from_millis(250);

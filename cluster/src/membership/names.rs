@@ -12,19 +12,17 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
-use tandem_state::tables::OrdMap;
-use tandem_state::{EventKind, NodeId, State};
+use tandem_state::archive::Stream;
+use tandem_state::{NodeId, State};
+use tandem_storage::archive::ArchiveError;
+pub(crate) use tandem_storage::archive::names::{Names, named_in};
+use tandem_storage::archive::record::StoredRecord;
+use tandem_storage::segment::{Cursor, SegmentError, replace_file};
 
 use crate::legacy;
 use crate::node::Node;
 use crate::rpc::Method;
-use crate::storage::archive::ArchiveError;
-use crate::storage::archive::record::StoredRecord;
-use crate::storage::segment::{Cursor, SegmentError, replace_file};
 use crate::version::read_message;
-
-pub(crate) type Names = OrdMap<NodeId, String>;
 
 const FILE: &str = "node-names.json";
 /// The interval of scans. It limits how much a start has to scan.
@@ -60,13 +58,6 @@ impl Cache {
         let parsed = |(id, name): (&String, &String)| Some((id.parse::<NodeId>().ok()?, name.clone()));
         self.names.iter().filter_map(parsed).collect()
     }
-}
-
-/// The node that a `node.up` event names.
-pub(crate) fn named_in(record: &ArchiveRecord) -> Option<(NodeId, String)> {
-    let ArchivePayload::Event(event) = &record.payload else { return None };
-    let EventKind::NodeUp(node) = &event.kind else { return None };
-    Some((node.id, node.name.clone()))
 }
 
 /// The names in a view, as messages and backups have them.

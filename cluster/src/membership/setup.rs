@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use tandem_state::{ClusterId, NodeId, Role};
+use tandem_storage::segment::SegmentError;
 
 use crate::config::CERTIFICATE_LIFETIME;
 use crate::leadership::clock::wall_s;
@@ -15,7 +16,6 @@ use crate::rpc::handshake::{Client, Grant, HandshakeError, Key, random, random_n
 use crate::rpc::net;
 use crate::security::secrets::NodeSecrets;
 use crate::security::tls::{Authority, CertificateError, CertificateRequest, connect_pinned};
-use crate::storage::segment::SegmentError;
 
 /// The result of [`init`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -8,9 +8,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tandem_encoding::{Record, encode};
 use tandem_state::{Incarnation, NodeId};
+use tandem_storage::segment::{SegmentError, replace_file};
 
 use crate::rpc::handshake::{ProcessStart, Refused};
-use crate::storage::segment::{SegmentError, replace_file};
 use crate::version::read_message;
 
 const FILE: &str = "starts";

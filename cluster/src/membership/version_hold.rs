@@ -10,11 +10,11 @@ use std::time::Duration;
 
 use tandem_encoding::encode;
 use tandem_state::NodeId;
+use tandem_storage::segment::{SegmentError, replace_file, sync_directory};
 
 use crate::cluster::Cluster;
 use crate::node::Node;
 use crate::rpc::Method;
-use crate::storage::segment::{SegmentError, replace_file, sync_directory};
 use crate::version;
 
 const FILE: &str = "version-held";

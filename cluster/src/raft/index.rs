@@ -5,10 +5,10 @@ use std::ops::Range;
 
 use openraft::EntryPayload;
 use tandem_state::Proposal;
+use tandem_storage::segment::Location;
 
 use super::log_files::LogFiles;
 use super::{Entry, LogId, Vote};
-use crate::storage::segment::Location;
 
 /// The log as the Raft core sees it. The disk may lag behind.
 #[derive(Debug, Default)]

@@ -9,6 +9,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
+use tandem_storage::disk::Disk;
+use tandem_storage::health::Health;
+use tandem_storage::segment::{Location, Reader, SegmentError, Segments};
+use tandem_storage::thread;
 use tokio::sync::oneshot;
 
 use super::index::{EntrySource, LogIndex};
@@ -17,10 +21,6 @@ use super::log_io::{CONTEXT, Head, LogIo, LogRecord, LogRequest};
 use super::{Entry, LogId, Types, Vote};
 use crate::membership::identity;
 use crate::security::encryption::Encryption;
-use crate::storage::disk::Disk;
-use crate::storage::health::Health;
-use crate::storage::segment::{Location, Reader, SegmentError, Segments};
-use crate::storage::thread;
 use crate::version::read_stored;
 
 /// The Raft log and vote. Clones share the same log.

@@ -9,15 +9,15 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use openraft::storage::IOFlushed;
 use tandem_encoding::{Record, encode, encode_with_capacity};
+use tandem_storage::health::{Health, StoreKind};
+use tandem_storage::segment::{Location, SegmentError, Segments};
+use tandem_storage::thread::Worker;
 use tokio::sync::oneshot;
 
 use super::index::LogIndex;
 use super::records::{EntryRecord, LogIdRecord, VoteRecord};
 use super::{Entry, LogId, Types, Vote};
 use crate::security::encryption::Encryption;
-use crate::storage::health::{Health, StoreKind};
-use crate::storage::segment::{Location, SegmentError, Segments};
-use crate::storage::thread::Worker;
 
 /// A record in the log's segment files. Each file starts with a `Head`, so that older files can be deleted.
 #[derive(Debug, Record)]

@@ -10,6 +10,11 @@ use openraft::{EntryPayload, OptionalSend};
 use tandem_encoding::DecodeError;
 use tandem_state::archive::Archived;
 use tandem_state::{Batch, Command, Refusal, State};
+use tandem_storage::archive::ArchiveError;
+use tandem_storage::archive::record::STREAMS;
+use tandem_storage::archive::store::{ArchiveStore, ArchiveSync};
+use tandem_storage::fetch::Fetch;
+use tandem_storage::health::{Health, StoreKind};
 use tokio::runtime::{Handle, RuntimeFlavor};
 
 use super::snapshot::{SnapshotFile, SnapshotFiles};
@@ -18,11 +23,6 @@ use crate::integrity::failed_entry::RefusedEntries;
 use crate::integrity::halt::Reason;
 use crate::leadership::clock::boot_us;
 use crate::shared::Shared;
-use crate::storage::archive::ArchiveError;
-use crate::storage::archive::record::STREAMS;
-use crate::storage::archive::store::{ArchiveStore, ArchiveSync};
-use crate::storage::fetch::Fetch;
-use crate::storage::health::{Health, StoreKind};
 use crate::version;
 
 /// The state machine, owned by openraft.
@@ -152,7 +152,7 @@ impl Machine {
     async fn install(&mut self, meta: &SnapshotMeta, received: SnapshotFile) -> io::Result<()> {
         let file = received.clone();
         let (_, state) = on_disk(move || file.read().map_err(io::Error::other)).await?;
-        crate::storage::fetch::reach(&*self.fetch, &mut self.archive, &state)
+        tandem_storage::fetch::reach(&*self.fetch, &mut self.archive, &state)
             .await
             .map_err(io::Error::other)?;
         self.archive.sync_handle().sync().await.map_err(io::Error::other)?;

@@ -22,9 +22,9 @@ use tandem_state::State;
 use super::records::SnapshotMetaRecord;
 use super::{Snapshot, SnapshotMeta};
 use crate::security::encryption::Encryption;
-use crate::storage::disk::{Disk, rename_durably};
-use crate::storage::segment::SegmentError;
 use blocks::BlockWriter;
+use tandem_storage::disk::{Disk, rename_durably};
+use tandem_storage::segment::SegmentError;
 use writing::SnapshotWriter;
 
 const MAGIC: &[u8; 8] = b"TANDEMP1";
@@ -174,11 +174,11 @@ fn position(meta: &SnapshotMeta) -> u64 {
 #[cfg(test)]
 mod tests {
     use tandem_state::ClusterTime;
+    use tandem_storage::disk::system;
 
     use super::*;
     use crate::raft::{LogId, StoredMembership};
     use crate::security::encryption::tests::active;
-    use crate::storage::disk::system;
 
     fn meta(index: u64) -> SnapshotMeta {
         let log_id = LogId::new(openraft::vote::RaftLeaderId::new(1, 1), index);

@@ -6,6 +6,10 @@ use openraft::StorageError;
 use openraft::testing::log::{StoreBuilder, Suite};
 use tandem_state::archive::Stream;
 use tandem_state::{Incarnation, NodeId};
+use tandem_storage::archive::store::ArchiveStore;
+use tandem_storage::disk::system;
+use tandem_storage::fetch::{Fetch, Fetched};
+use tandem_storage::health::Health;
 use tempfile::TempDir;
 
 use super::Types;
@@ -14,10 +18,6 @@ use super::machine::Machine;
 use super::snapshot::SnapshotFiles;
 use crate::config::Timing;
 use crate::shared::Shared;
-use crate::storage::archive::store::ArchiveStore;
-use crate::storage::disk::system;
-use crate::storage::fetch::{Fetch, Fetched};
-use crate::storage::health::Health;
 
 struct NoPeers;
 

@@ -39,13 +39,13 @@ use crate::membership::names;
 use crate::membership::setup::InitError;
 use crate::node::Node;
 use crate::rpc::handshake::Key;
-use crate::storage::archive::lost::UNKNOWN_CHAIN;
-use crate::storage::archive::record::{STREAMS, StoredRecord};
-use crate::storage::archive::{Archive, ArchiveError, LostRecords};
 use crate::version::{is_newer_snapshot, newest};
 use encryption::{DecryptError, Encryptor};
 use pieces::{PieceName, Pieces};
 use reader::PartReader;
+use tandem_storage::archive::lost::UNKNOWN_CHAIN;
+use tandem_storage::archive::record::{STREAMS, StoredRecord};
+use tandem_storage::archive::{Archive, ArchiveError, LostRecords};
 
 /// The header of a backup.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
+use tandem_storage::archive::record::StoredRecord;
+use tandem_storage::segment::first_record;
+
 use crate::cluster::StartError;
 use crate::membership::identity::{self, DirectoryLock, Identity};
 use crate::raft::log_io::LogRecord;
 use crate::recovery::relocate;
-use crate::storage::archive::record::StoredRecord;
-use crate::storage::segment::first_record;
 use crate::version::{is_newer, read_stored};
 
 /// Call this before anything opens the stores, because opening them repairs and extends their files.

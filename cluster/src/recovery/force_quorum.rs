@@ -14,6 +14,8 @@ use openraft::vote::RaftLeaderId;
 use openraft::{EntryPayload, Membership};
 use tandem_state::IntegrationAction;
 use tandem_state::{Batch, ClusterId, ClusterTime, Incarnation, NodeId, Origin, Principal, Proposal};
+use tandem_storage::archive::LostRecords;
+use tandem_storage::archive::gaps::Gaps;
 
 use super::notes::Notes;
 use super::offline::OfflineNode;
@@ -27,8 +29,6 @@ use crate::raft::{Entry, LogId, Vote};
 use crate::rpc::handshake::random_number;
 use crate::rpc::net;
 use crate::security::storage_key::DataDirectory;
-use crate::storage::archive::LostRecords;
-use crate::storage::archive::gaps::Gaps;
 
 /// A summary of a stopped node's data directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -200,7 +200,7 @@ impl OfflineNode {
             last_time: self.state.time,
             missing_history: missing_history(data).unwrap_or_default(),
             refusal: Starts::open(data).ok().and_then(|starts| starts.refusal()),
-            unfetched: crate::storage::bundles::incomplete_rows(&data.join("files"), &self.state),
+            unfetched: tandem_storage::bundles::incomplete_rows(&data.join("files"), &self.state),
         }
     }
 
@@ -294,7 +294,7 @@ impl OfflineNode {
 }
 
 fn missing_history(data: &Path) -> Result<Vec<LostRecords>, StartError> {
-    Ok(Gaps::load(&crate::storage::disk::system(), &data.join("archive"))?.as_lost())
+    Ok(Gaps::load(&tandem_storage::disk::system(), &data.join("archive"))?.as_lost())
 }
 
 /// Never 0, which means that no quorum was forced.

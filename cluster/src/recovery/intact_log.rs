@@ -4,10 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use tandem_storage::segment::SegmentError;
+
 use crate::config::Timing;
 use crate::raft::log::Log;
 use crate::security::encryption::Encryption;
-use crate::storage::segment::SegmentError;
 
 /// The copy's folder, which is deleted with this value.
 pub(super) struct IntactLog {
@@ -30,7 +31,7 @@ impl IntactLog {
             return Err(damage);
         }
         intact.copy(&original, file, *offset).map_err(|error| SegmentError::io(&intact.folder, error))?;
-        let (disk, bytes) = (crate::storage::disk::system(), Timing::default().segment_bytes);
+        let (disk, bytes) = (tandem_storage::disk::system(), Timing::default().segment_bytes);
         Ok((Log::open_with(&disk, &Arc::default(), encryption, &intact.folder, bytes)?, intact))
     }
 

@@ -9,13 +9,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use arc_swap::ArcSwap;
 use tandem_encoding::Record;
+use tandem_storage::archive::LostRecords;
+use tandem_storage::checked_file;
+use tandem_storage::segment::SegmentError;
 
 use super::original::Original;
 use crate::diagnostics::status::RecoveryStatus;
 use crate::membership::lost::LostNodes;
-use crate::storage::archive::LostRecords;
-use crate::storage::checked_file;
-use crate::storage::segment::SegmentError;
 
 /// Without its notes, a drill would go into service, so they are in two files.
 const FILES: [&str; 2] = ["recovery", "recovery.copy"];

@@ -7,6 +7,8 @@ use openraft::storage::RaftLogReader;
 use openraft::{BasicNode, EntryPayload, Membership};
 use tandem_state::State;
 use tandem_state::archive::Archived;
+use tandem_storage::archive::store::ArchiveStore;
+use tandem_storage::segment::SegmentError;
 
 use super::intact_log::IntactLog;
 use crate::cluster::StartError;
@@ -19,8 +21,6 @@ use crate::raft::log::Log;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::security::encryption::Encryption;
 use crate::security::storage_key::DataDirectory;
-use crate::storage::archive::store::ArchiveStore;
-use crate::storage::segment::SegmentError;
 
 /// A node that is opened offline.
 pub(super) struct OfflineNode {
@@ -52,7 +52,7 @@ impl OfflineNode {
         let data = directory.path.as_path();
         let (identity, lock) = super::directory::lock(data)?;
         let encryption = Encryption::open(data, &directory.storage_key)?;
-        let (disk, health) = (crate::storage::disk::system(), Arc::default());
+        let (disk, health) = (tandem_storage::disk::system(), Arc::default());
         let (mut log, intact) =
             match Log::of_node(&disk, &health, &encryption, data, Timing::default().segment_bytes) {
                 Err(damage) if skips_damage => {
@@ -105,7 +105,7 @@ impl OfflineNode {
 
 /// Opens the archive of a directory that is locked.
 pub(super) fn open_archive(directory: &DataDirectory) -> Result<ArchiveStore, StartError> {
-    let (disk, health) = (crate::storage::disk::system(), Arc::default());
+    let (disk, health) = (tandem_storage::disk::system(), Arc::default());
     let path = directory.path.join("archive");
     ArchiveStore::open(&disk, &health, &path, Timing::default().segment_bytes).map_err(damaged)
 }

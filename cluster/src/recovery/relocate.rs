@@ -15,12 +15,13 @@ use std::io;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, fchown};
 use std::path::{Path, PathBuf};
 
+use tandem_storage::segment::{replace_file, sync_directory};
+
 use crate::cluster::StartError;
 use crate::membership::identity::{self, DirectoryLock, Identity, LOCK};
 use crate::membership::setup::{InitError, claim, is_ignorable, undo};
 use crate::recovery::directory;
 use crate::rpc::handshake::random_number;
-use crate::storage::segment::{replace_file, sync_directory};
 
 /// In the target until the move is complete. It holds the node's id.
 const INCOMPLETE: &str = "move-incomplete";

@@ -16,6 +16,9 @@ use tandem_state::billing::EntryKind;
 use tandem_state::calls::refused_cdr;
 use tandem_state::survival::EndedCall;
 use tandem_state::{Cdr, ClusterId, LedgerEntry, NodeId, State, TenantId};
+use tandem_storage::archive::record::{StoredRecord, noun};
+use tandem_storage::archive::store::ArchiveStore;
+use tandem_storage::archive::{Archive, ArchiveError};
 
 use super::offline::{OfflineNode, open_archive};
 use crate::cluster::StartError;
@@ -24,9 +27,6 @@ use crate::membership::lost::Progress;
 use crate::membership::starts::Starts;
 use crate::membership::superseded;
 use crate::security::storage_key::DataDirectory;
-use crate::storage::archive::record::{StoredRecord, noun};
-use crate::storage::archive::store::ArchiveStore;
-use crate::storage::archive::{Archive, ArchiveError};
 use crate::version::read_stored;
 
 /// The result of [`salvage`].

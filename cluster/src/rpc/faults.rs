@@ -105,7 +105,7 @@ struct Chunk {
 /// Wraps a connection for fault injection. On a simulated host, the simulated network injects the faults instead.
 pub(super) fn wrap(stream: Box<dyn Link>, peer: LinkPeer) -> Box<dyn Link> {
     #[cfg(feature = "faults")]
-    if crate::storage::thread::is_simulated() {
+    if tandem_storage::thread::is_simulated() {
         return stream;
     }
     Box::new(FaultyLink::wrap(stream, peer))

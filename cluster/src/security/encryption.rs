@@ -10,11 +10,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
+use tandem_storage::segment::{SegmentError, replace_file};
 
 use super::storage_key::{KeyLocation, STORAGE_KEY_FILE, StorageKey, create_storage_key, new_key_text};
 use crate::cluster::StartError;
 use crate::diagnostics::doctor::{Finding, Level};
-use crate::storage::segment::{SegmentError, replace_file};
 
 /// The name of the check in `tandem doctor`.
 pub(crate) const CHECK: &str = "storage key";

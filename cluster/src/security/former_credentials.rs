@@ -6,11 +6,11 @@
 use std::path::Path;
 
 use tandem_encoding::Record;
+use tandem_storage::checked_file;
+use tandem_storage::segment::SegmentError;
 
 use super::secrets::NodeSecrets;
 use super::tls::{Authority, NodeCertificate, TlsContext};
-use crate::storage::checked_file;
-use crate::storage::segment::SegmentError;
 
 /// Not a part of `secrets.json`, in which release 1.0 refuses any further field.
 const FILE: &str = "former-credentials";

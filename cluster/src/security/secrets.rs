@@ -9,6 +9,7 @@ use arc_swap::ArcSwap;
 use rustls::pki_types::CertificateDer;
 use serde::{Deserialize, Serialize};
 use tandem_state::{ClusterId, KeyId, NodeId};
+use tandem_storage::segment::{SegmentError, replace_file};
 use tokio::sync::watch;
 
 use crate::membership::identity::{from_hex, to_hex};
@@ -17,7 +18,6 @@ use crate::security::keys::{KEYS_MAX, id_of};
 use crate::security::tls::{
     Authority, CertificateError, CertificateRequest, NodeCertificate, PeerCertificate, TlsContext,
 };
-use crate::storage::segment::{SegmentError, replace_file};
 
 /// Does not implement `Debug`, so that the secrets cannot be logged.
 #[derive(Clone, PartialEq, Eq)]

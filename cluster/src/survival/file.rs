@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use tandem_encoding::encode;
 use tandem_state::survival::{Journal, JournalEntry};
+use tandem_storage::segment::{SegmentError, frame, replace_file, sync_directory};
 
-use crate::storage::segment::{SegmentError, frame, replace_file, sync_directory};
 use crate::version::read_stored;
 
 const FILE: &str = "survival-journal";

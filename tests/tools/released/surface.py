@@ -18,7 +18,7 @@ from typing import Any
 
 from single_node import Node
 
-SOURCES = ["src", "actors/src", "cluster/src", "crates/*/src", "crates/api/*/src"]
+SOURCES = ["src", "actors/src", "cluster/src", "cluster/storage/src", "crates/*/src", "crates/api/*/src"]
 
 
 def fields(schema: Any, schemas: Any, path: str = "", seen: tuple[str, ...] = ()) -> Iterator[str]:

@@ -5,10 +5,11 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use tandem_storage::files::{DiskSpace, RESERVE};
+use tandem_storage::growth::{Forecast, Growth};
+
 use super::{Finding, Level};
 use crate::leadership::clock::wall_s;
-use crate::storage::files::{DiskSpace, RESERVE};
-use crate::storage::growth::{Forecast, Growth};
 
 const FLUSH_GOOD: Duration = Duration::from_millis(20);
 /// A flush this slow uses up the whole p99 target for commit latency.

@@ -1,9 +1,9 @@
 use openraft::async_runtime::{AsyncRuntime, Oneshot};
 use openraft::vote::RaftLeaderId;
 use openraft_rt_tokio::TokioRuntime;
+use tandem_storage::disk::faults::Faults;
 
 use super::*;
-use crate::storage::disk::faults::Faults;
 
 fn entry(index: u64) -> Entry {
     Entry { log_id: LogId::new(RaftLeaderId::new(1, 1), index), payload: openraft::EntryPayload::Blank }

@@ -8,9 +8,10 @@ use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 
+use tandem_storage::disk::DiskFile;
+
 use super::HEADER;
 use crate::security::storage_key::{OVERHEAD, StorageKey};
-use crate::storage::disk::DiskFile;
 
 const MAGIC: &[u8; 8] = b"TANDEME1";
 /// Plain bytes in each block but the last.
@@ -145,9 +146,10 @@ impl BlockWriter {
 
 #[cfg(test)]
 mod tests {
+    use tandem_storage::disk::faults::Faults;
+
     use super::*;
     use crate::security::encryption::tests::active;
-    use crate::storage::disk::faults::Faults;
 
     #[test]
     fn any_range_reads_back_whatever_the_length_and_despite_a_full_disk() {

@@ -10,13 +10,13 @@ use sha2::{Digest, Sha256};
 use tandem_encoding::ApplyVersion;
 use tandem_state::snapshot::SnapshotError;
 use tandem_state::{Refusal, State};
+use tandem_storage::segment::SegmentError;
 
 use super::{HEADER, MAGIC, blocks};
 use crate::raft::SnapshotMeta;
 use crate::raft::records::SnapshotMetaRecord;
 use crate::security::encryption::Encryption;
 use crate::security::storage_key::StorageKey;
-use crate::storage::segment::SegmentError;
 use crate::version::{is_newer_snapshot, newest, read_stored};
 
 /// An open snapshot file. It stays readable after it is unlinked. Offsets and lengths are those of its plain bytes.

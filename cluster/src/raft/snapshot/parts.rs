@@ -3,11 +3,12 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use tandem_storage::segment::SegmentError;
+
 use super::blocks::BlockWriter;
 use super::{HEADER, SnapshotFile, SnapshotFiles};
 use crate::raft::SnapshotMeta;
 use crate::security::encryption::Encryption;
-use crate::storage::segment::SegmentError;
 
 /// A partly received snapshot.
 #[derive(Debug)]
@@ -81,8 +82,9 @@ impl Drop for IncomingSnapshot {
 
 #[cfg(test)]
 mod tests {
+    use tandem_storage::disk::system;
+
     use super::*;
-    use crate::storage::disk::system;
 
     #[test]
     fn a_restarted_transfer_resumes_at_the_received_offset() {

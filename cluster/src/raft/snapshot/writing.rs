@@ -54,8 +54,9 @@ impl Write for SnapshotWriter {
 
 #[cfg(test)]
 mod tests {
+    use tandem_storage::disk::faults::Faults;
+
     use super::*;
-    use crate::storage::disk::faults::Faults;
 
     #[test]
     fn a_large_snapshot_is_synced_in_parts() {

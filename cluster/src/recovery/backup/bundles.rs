@@ -10,11 +10,11 @@ use sha2::{Digest, Sha256};
 use tandem_encoding::Record;
 use tandem_state::State;
 use tandem_state::bundles::{Bundle, BundleKey};
+use tandem_storage::files::Files;
 
 use super::pieces::{Piece, Pieces};
 use super::{BackupError, BackupPart, RestoreError, Source, damaged, put};
 use crate::bundles::{frames_in, row_in};
-use crate::storage::files::Files;
 
 /// Consecutive rows of an index, with the fingerprints of the index up to its first row and up to its end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]

@@ -4,6 +4,9 @@ use std::io::{self, Read};
 
 use tandem_state::State;
 use tandem_state::archive::{Stream, StreamHead};
+use tandem_storage::archive::Archive;
+use tandem_storage::archive::gaps::Gap;
+use tandem_storage::archive::record::StoredRecord;
 
 use super::pieces::PieceSource;
 use super::{BackupPart, PartReader, RestoreError, damaged, decode_state};
@@ -11,9 +14,6 @@ use crate::config::Timing;
 use crate::recovery::notes::Notes;
 use crate::recovery::offline::{OfflineNode, open_archive};
 use crate::security::storage_key::DataDirectory;
-use crate::storage::archive::Archive;
-use crate::storage::archive::gaps::Gap;
-use crate::storage::archive::record::StoredRecord;
 
 /// Fills the gaps of a stopped node's archive as far as the backup reaches. Returns the number of records that it took.
 pub async fn fill_history(

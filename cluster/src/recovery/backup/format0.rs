@@ -11,10 +11,10 @@ use std::collections::BTreeMap;
 
 use tandem_encoding::encode;
 use tandem_state::archive::{ArchiveRecord, Stream, StreamHead};
+use tandem_storage::archive::record::StoredRecord;
 
 use self::postcard::{Input, Malformed};
 use super::{BackupHead, BackupPart};
-use crate::storage::archive::record::StoredRecord;
 
 /// Whether this first frame of a backup is of format 0. Later formats number their variants from 1.
 pub(super) fn is_first_frame(frame: &[u8]) -> bool {

@@ -6,13 +6,13 @@ use std::io::Read;
 
 use tandem_state::bundles::{BundleKey, FileRef};
 use tandem_state::{FileHash, State};
+use tandem_storage::archive::LostRecords;
+use tandem_storage::archive::record::ordinal;
+use tandem_storage::files::Files;
 
 use super::pieces::{Content, Piece, PieceName};
 use super::{BackupHead, BackupPart, PartReader, RestoreError, damaged};
 use crate::bundles::{frames_in, row_in};
-use crate::storage::archive::LostRecords;
-use crate::storage::archive::record::ordinal;
-use crate::storage::files::Files;
 
 /// Each name of a file costs a pass over the tables.
 const NAMED_MAX: usize = 1_000;

@@ -17,6 +17,8 @@ use tandem_encoding::Record;
 use tandem_state::archive::{Stream, StreamHead};
 use tandem_state::bundles::BundleKey;
 use tandem_state::{ClusterTime, FileHash};
+use tandem_storage::archive::record::STREAMS;
+use tandem_storage::files::hash_of;
 
 use super::bundles::{Run, Runs};
 use super::encryption::{DecryptError, read_all};
@@ -24,8 +26,6 @@ use super::{
     BackupError, BackupPart, MissingFiles, PartReader, RestoreError, Source, damaged, decryption_error,
 };
 use crate::rpc::handshake::{Key, random};
-use crate::storage::archive::record::STREAMS;
-use crate::storage::files::hash_of;
 use crate::{Cluster, legacy};
 
 const MAGIC: &[u8; 8] = b"TANDEMB2";

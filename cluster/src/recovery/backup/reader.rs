@@ -3,10 +3,11 @@
 use std::collections::VecDeque;
 use std::io::Read;
 
+use tandem_storage::archive::LostRecords;
+
 use super::encryption::Decryptor;
 use super::pieces::{self, Content, Piece, PieceSource};
 use super::{BackupPart, RestoreError, damaged, decryption_error, format0, tenant};
-use crate::storage::archive::LostRecords;
 use crate::version::{is_newer, read_stored};
 
 /// Reads the parts of a backup.

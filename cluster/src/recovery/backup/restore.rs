@@ -8,6 +8,9 @@ use openraft::vote::RaftLeaderId;
 use openraft::{BasicNode, Membership};
 use tandem_state::archive::Stream;
 use tandem_state::{Batch, ClusterTime, Command, Incarnation, NodeId, Origin, Principal, Proposal, State};
+use tandem_storage::archive::record::{STREAMS, StoredRecord};
+use tandem_storage::archive::store::ArchiveStore;
+use tandem_storage::files::Files;
 
 use super::losses::{self, Loss};
 use super::pieces::PieceSource;
@@ -24,9 +27,6 @@ use crate::recovery::original::Original;
 use crate::rpc::handshake::Key;
 use crate::security::encryption::Encryption;
 use crate::security::storage_key::DataDirectory;
-use crate::storage::archive::record::{STREAMS, StoredRecord};
-use crate::storage::archive::store::ArchiveStore;
-use crate::storage::files::Files;
 use crate::version::newest;
 
 /// An operator's choices for a restore.
@@ -111,7 +111,7 @@ async fn restore_into(
     let identity = crate::membership::setup::create_first_node_secrets(data, keys)?;
     let encryption = Encryption::open(data, &to.storage_key).map_err(io::Error::other)?;
     encryption.start(true).map_err(io::Error::other)?;
-    let (disk, health) = (crate::storage::disk::system(), Arc::default());
+    let (disk, health) = (tandem_storage::disk::system(), Arc::default());
     let segment_bytes = Timing::default().segment_bytes;
     let archive = ArchiveStore::open(&disk, &health, &data.join("archive"), segment_bytes);
     let mut archive = archive.map_err(|e| damaged(&e))?;

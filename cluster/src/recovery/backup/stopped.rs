@@ -5,6 +5,10 @@ use std::io::Write;
 use std::sync::Arc;
 
 use tandem_state::archive::{Archived, Stream};
+use tandem_storage::archive::record::{STREAMS, StoredRecord};
+use tandem_storage::archive::store::ArchiveStore;
+use tandem_storage::files::Files;
+use tandem_storage::segment::Objects;
 
 use super::losses::{self, Loss};
 use super::{BackupError, BackupHead, Source};
@@ -13,10 +17,6 @@ use crate::membership::names;
 use crate::recovery::offline::{OfflineNode, damaged, open_archive};
 use crate::security::secrets::Secrets;
 use crate::security::storage_key::DataDirectory;
-use crate::storage::archive::record::{STREAMS, StoredRecord};
-use crate::storage::archive::store::ArchiveStore;
-use crate::storage::files::Files;
-use crate::storage::segment::Objects;
 
 /// Why a stopped node gave no backup.
 #[derive(Debug, thiserror::Error)]
@@ -42,7 +42,7 @@ pub async fn backup_stopped(
     let mut node = OfflineNode::open_with(directory, skips_damage).await?;
     node.log.close().await;
     let secrets = Secrets::open(data, node.identity.cluster, node.identity.node).map_err(StartError::from)?;
-    let files = Files::open(&crate::storage::disk::system(), data.join("files")).map_err(damaged)?;
+    let files = Files::open(&tandem_storage::disk::system(), data.join("files")).map_err(damaged)?;
     let mut names = names::Cache::load(data).names();
     names.extend(node.state.nodes.records().values().map(|record| (record.id, record.name.clone())));
     node.state.nodes.set_names(names);

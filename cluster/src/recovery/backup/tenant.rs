@@ -10,10 +10,10 @@ use std::io::{self, Read, Write};
 
 use tandem_encoding::{Record, encode};
 use tandem_state::tenant_archive::{ArchiveHead, ArchiveId, Row};
+use tandem_storage::archive::ArchiveError;
 
 use super::encryption::Encryptor;
 use super::{PartReader, RestoreError};
-use crate::storage::archive::ArchiveError;
 use crate::version::{is_newer, read_stored};
 pub use export::{Copied, export_tenant_of_backup};
 

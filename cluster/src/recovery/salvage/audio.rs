@@ -8,10 +8,10 @@ use tandem_state::bundles::{BundledItem, FileRef};
 use tandem_state::config::{ConfigChange, ObjectStore, Recording, VoicemailMessage};
 use tandem_state::object_store::StoredObject;
 use tandem_state::{ClusterTime, State, TenantId};
+use tandem_storage::files::Files;
 
 use super::Salvaged;
 use crate::bundles::{frames_in, row_in};
-use crate::storage::files::Files;
 
 /// A recording or a voicemail message.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub struct SalvagedAudio {
 }
 
 fn files_in(data: &Path) -> io::Result<Files> {
-    Files::open(&crate::storage::disk::system(), data.join("files"))
+    Files::open(&tandem_storage::disk::system(), data.join("files"))
 }
 
 impl Salvaged {

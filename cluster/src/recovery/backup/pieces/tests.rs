@@ -4,11 +4,11 @@ use tandem_state::ClusterId;
 use tandem_state::bundles::{Bundle, BundleContents, BundleRow, FileRef};
 use tandem_state::config::Object;
 use tandem_state::config::Recording;
+use tandem_storage::archive::fixture::{CDRS, DANA, OTHER, Replica, cdr};
+use tandem_storage::archive::record::StoredRecord;
 
 use super::*;
 use crate::bundles::frame_of;
-use crate::storage::archive::cleanup::tests::{CDRS, DANA, OTHER, Replica, cdr};
-use crate::storage::archive::record::StoredRecord;
 
 const PASSPHRASE: &str = "open sesame";
 

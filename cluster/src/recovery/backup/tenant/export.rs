@@ -11,14 +11,14 @@ use tandem_state::config::ObjectStore;
 use tandem_state::object_store::StoredObject;
 use tandem_state::tenant_archive::{ArchiveId, Row, STREAMS, Selection, unfinished};
 use tandem_state::{FileHash, State, TenantId};
+use tandem_storage::archive::record::StoredRecord;
+use tandem_storage::files::hash_of;
 
 use super::{ArchiveTotals, Content, Part, Sink, TenantArchiveError, damaged, decode, write_file};
 use crate::Cluster;
 use crate::bundles::row_in;
 use crate::recovery::backup::pieces::PieceSource;
 use crate::recovery::backup::{BackupPart, PartReader, decode_state};
-use crate::storage::archive::record::StoredRecord;
-use crate::storage::files::hash_of;
 
 /// The bytes of rows or records in one part, which becomes one log entry.
 const PART_BYTES: usize = 256 * 1024;

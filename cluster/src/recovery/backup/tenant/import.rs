@@ -6,11 +6,11 @@ use tandem_state::archive::ArchivePayload;
 use tandem_state::messaging::chat::ChatRecord;
 use tandem_state::tenant_archive::{ArchiveId, DryRun, ImportAction, ImportStage, ImportStep, Translation};
 use tandem_state::{Principal, Refusal};
+use tandem_storage::files::hash_of;
 use tokio::runtime::Handle;
 
 use super::{Content, Part, TenantArchiveError, TenantArchiveReader, damaged, decode, install_part};
 use crate::Cluster;
-use crate::storage::files::hash_of;
 
 /// How long a node waits for the steps that another node has proposed.
 const CATCH_UP_WAIT: Duration = Duration::from_secs(10);
