@@ -174,6 +174,8 @@ impl Leg {
     pub(super) fn accept(&mut self, now: Now) -> Option<Output> {
         let Stage::Invited { key, invite } = self.dialog.stage() else { return None };
         let (key, message) = (key.clone(), self.response(invite, 200, None, self.media.local.text())?);
+        // The session interval begins with the 2xx, however long the call has rung (RFC 4028, section 9).
+        self.session.on_request(now, invite);
         self.dialog.accept(now.cluster);
         self.acks.wait(now.steady_ms, key.clone(), message.clone(), Origin::ThisOwner);
         Some(Output::Respond { key, message })
