@@ -256,13 +256,14 @@ fn echoes<'a>(
     // Between tenants the history arrives whole, so nothing is guessed about an on-net attempt.
     let is_on_net = history.iter().any(|one| one.tenant != TenantId::PROVIDER);
     // A call that this tenant has itself sent to the other one has passed no carrier.
-    let has_begun = |(_, attempt): (&Call, &Attempt)| {
+    let has_begun = |attempt: &Attempt| {
         let is_first = |first: &Diversion| first.extension.is_empty() && first.number == attempt.to.number;
-        attempt.trunk.is_empty() && history.first().is_some_and(is_first)
+        attempt.trunk.is_empty() && attempt.end.is_none() && history.first().is_some_and(is_first)
     };
+    let attempts = || state.calls.of_tenant(tenant).flat_map(|call| call.attempts.values());
     // Nor has one that has entered by no DID.
     let has_no_did = history.iter().all(|one| !one.extension.is_empty());
-    if is_on_net && (has_no_did || state.calls.forwarded_out(tenant).any(has_begun)) {
+    if is_on_net && (has_no_did || attempts().any(has_begun)) {
         return Vec::new();
     }
     let direct = |caller: &str, history: &[Diversion]| {
