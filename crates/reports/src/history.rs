@@ -139,10 +139,12 @@ fn is_left_waiting(cdrs: &[Cdr]) -> bool {
         return false;
     };
     // A transfer that fails at once leaves the caller with the transferor, and the timeline without a new connection.
-    let end = cdrs.iter().map(|cdr| cdr.end).max();
-    let last = || cdrs.iter().filter(|cdr| Some(cdr.end) == end && !cdr.is_stream());
+    let transferred = cdrs.iter().find(|cdr| decisions(cdr).any(|(_, one)| std::ptr::eq(one, transfer)));
+    let own = || cdrs.iter().filter(|cdr| transferred.is_some_and(|one| one.call == cdr.call));
+    let end = own().map(|cdr| cdr.end).max();
+    let last = || own().filter(|cdr| Some(cdr.end) == end && !cdr.is_stream());
     if last().all(|cdr| cdr.answer.is_some() && cdr.start < since)
-        && last().any(|cdr| cdr.to.number == transfer.party)
+        && last().any(|cdr| [&cdr.from.number, &cdr.to.number].contains(&&transfer.party))
     {
         return false;
     }
