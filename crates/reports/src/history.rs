@@ -405,8 +405,24 @@ fn has_connected(timed: &Cdr, number: &str) -> bool {
     decisions(timed).any(|(_, one)| one.kind == DecisionKind::Connected && one.party == number)
 }
 
+/// Whether a call flow or a ring group has made this attempt since the last transfer. It is then to a device.
+fn is_to_member(cdrs: &[Cdr], attempt: &Cdr) -> bool {
+    let own = || cdrs.iter().filter(|cdr| cdr.call == attempt.call);
+    let transfers = own().flat_map(decisions).filter(|(_, one)| one.kind == DecisionKind::Transfer);
+    let since = transfers.map(|(at, _)| at).filter(|at| *at <= attempt.start).max();
+    own().any(|flow| {
+        flow.to.number != attempt.to.number
+            && since.is_some_and(|since| (since..=attempt.start).contains(&flow.start))
+            && is_answered_locally(cdrs, flow)
+    })
+}
+
 /// Whether Tandem itself answered a consultation call to this number. The first call sees a party there all the same.
 fn is_call_flow(cdrs: &[Cdr], number: &str) -> bool {
+    let is_connected = |cdr: &Cdr| is_answered(cdr) && !is_answered_locally(cdrs, cdr);
+    if cdrs.iter().any(|cdr| cdr.to.number == number && is_connected(cdr) && is_to_member(cdrs, cdr)) {
+        return false;
+    }
     let is_alone = |cdr: &Cdr| cdr.endpoints.iter().all(|endpoint| endpoint.role == EndpointRole::Caller);
     // A PSTN party that has not confirmed the call has answered too.
     let own = cdrs.iter().filter(|cdr| cdr.direction != CallDirection::Outbound);
