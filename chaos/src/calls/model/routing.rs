@@ -104,7 +104,9 @@ impl Model {
             return None;
         }
         // "A forward does not apply to a call that its own target has placed or transferred."
-        let transferor = history.transferor().filter(|by| !history.forwarders().contains(by));
+        // The extension that has made a semi-attended transfer has also placed the call that still rings.
+        let has_placed = call.transfer.as_ref().is_some_and(|transfer| transfer.is_semi_attended);
+        let transferor = history.transferor().filter(|by| has_placed || !history.forwarders().contains(by));
         let mut sources = call.caller.extension().into_iter().chain(transferor);
         if call.caller.numbers == [to] || sources.any(|source| to.within(call.tenant) == Some(source)) {
             return None;
