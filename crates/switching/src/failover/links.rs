@@ -83,7 +83,9 @@ fn last_transfer(call: &Call) -> Option<&Decision> {
 
 /// The party that made the call's last transfer, if it is an extension.
 pub(crate) fn last_transferor(view: &State, call: &Call) -> Option<Party> {
-    let extension = view.extension(call.tenant, &last_transfer(call)?.party)?;
+    // A consultation call that was transferred while it rang has only lost its caller.
+    let caller = call.is_left_by_caller.then_some(&call.from.number);
+    let extension = view.extension(call.tenant, last_transfer(call).map(|one| &one.party).or(caller)?)?;
     Some(Party { number: extension.number.clone(), name: extension.name.clone() })
 }
 

@@ -202,8 +202,10 @@ impl Call {
         let Some(id) = self.legs.add_pickup_leg(pickup) else { return };
         self.commit_gate.close(now);
         if former == self.legs.caller.id && self.legs.caller.dialog.is_invited() {
+            let transferor = (!self.legs.caller.is_trunk()).then(|| self.legs.caller.party.to_party());
             self.dialling.replace_ringing_caller(&mut self.legs, &mut self.attempts, &mut self.flow, now, id);
             if self.legs.caller.id == id {
+                self.transfers.note_left_by(transferor);
                 self.offers.note_joined();
             }
             return;

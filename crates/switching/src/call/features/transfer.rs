@@ -308,6 +308,11 @@ impl Transfers {
         Some(AfterFailure::Dial(Box::new(position)))
     }
 
+    /// Notes the extension that has transferred its consultation call while that rang.
+    pub(in crate::call) fn note_left_by(&mut self, transferor: Option<Party>) {
+        self.left_by = transferor;
+    }
+
     /// Takes up the transfer that has brought the caller into its call flow, so that it can fail after all.
     pub(in crate::call) fn reopen(&mut self) -> bool {
         self.current = self.left_by.take().map(|by| Transfer::by(LegId(0), by));
