@@ -59,7 +59,7 @@ impl<T: Serialize> Param for T {
 pub struct Message {
     /// Text. The sentence, whose wording may change. Example: `"is not 4 to 12 digits"`.
     pub text: String,
-    /// Code. What the sentence says, or `other`. Later releases add codes, so show `text` for an unknown one.
+    /// Code. The meaning of the sentence, or `other`. Later releases add codes, so show `text` for an unknown one.
     /// Example: `"digits_between"`.
     #[schema(value_type = String)]
     pub code: Cow<'static, str>,

@@ -1,4 +1,4 @@
-//! What a field says about itself where it is declared, as in `#[field(secret)]`. `CONTRIBUTING.md` lists the marks.
+//! The marks that a field has where it is declared, as in `#[field(secret)]`. `CONTRIBUTING.md` lists the marks.
 
 use std::collections::BTreeMap;
 

@@ -95,7 +95,7 @@ pub(crate) fn finish_call_at(
     count
 }
 
-/// What a call's CDRs need from the records that its end removes first.
+/// The facts that a call's CDRs need from the records that its end removes first.
 #[derive(Default)]
 pub(super) struct CdrFacts {
     inbound_trunk: String,
