@@ -3,6 +3,7 @@
 pub(crate) mod control;
 pub(crate) mod drain;
 pub(crate) mod emergency_cdrs;
+mod former_ports;
 pub(crate) mod hangup;
 pub(crate) mod media_events;
 pub(crate) mod media_faults;

@@ -24,6 +24,7 @@ use self::recordings::Recordings;
 #[derive(Clone)]
 pub(crate) struct Media {
     pub(crate) engine: Engine,
+    pub(crate) first_call: Arc<std::sync::Once>,
     pub(crate) prompts: Arc<PromptCache>,
     pub(crate) speech: Arc<speech::SpeechFetches>,
     pub(crate) recordings: Arc<Recordings>,

@@ -1,5 +1,7 @@
 # The power fails at both sites at once and comes back after two seconds: nobody is left to say that a node died, and no node is
 # left to take the calls. They wait, and the first node that holds a lease again goes on with all of them.
+# The phones still send to their old ports. The range is small, so that a node would give one of them to another call.
+rtp_pairs: 64
 workload:
   for_s: 30
   calls:

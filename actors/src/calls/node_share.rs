@@ -47,6 +47,7 @@ pub fn probed_pairs(pairs: usize) -> usize {
 
 /// Opens the media of a call to `number`. A failure raises an alert with its cause.
 pub(crate) fn open_media(calls: &Calls, (tenant, number): (TenantId, &str), ends: usize) -> Option<Session> {
+    calls.avoid_former_ports();
     let engine = &calls.media.engine;
     let opened =
         engine.open(ends).or_else(|error| match is_exempt(&calls.node.cluster.view(), tenant, number) {

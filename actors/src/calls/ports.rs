@@ -9,7 +9,7 @@ use tandem_state::calls::legacy;
 use tandem_state::config::StoredAudio;
 use tandem_state::{CallId, Cause, NodeEpoch, NodeId, TenantId};
 use tandem_switching::call::{self, Awaited, Effect, Shell};
-use tandem_switching::failover::takeover;
+use tandem_switching::failover::offered_media;
 use tandem_switching::{Call, Now, features};
 use tandem_transport::rtp::{PlanRejected, Session, SessionCounters};
 
@@ -328,11 +328,13 @@ impl CallPorts {
 
     /// Until then, a browser may still get its audio from this node.
     async fn until_media_has_moved(&self) {
-        let Some(here) = self.media.local_rtp(EndId(0)) else { return };
-        let inside = self.calls.settings.nat.as_ref().and_then(|nat| nat.local_of(here.ip()));
-        let own = [Some(here.ip()), self.calls.settings.rtp_ipv6.map(Into::into), inside];
-        let is_in_use = |address| takeover::has_media_at(&self.calls.node.cluster.view(), self.call, address);
-        while own.into_iter().flatten().any(is_in_use) {
+        let own = self.calls.rtp_addresses();
+        let is_in_use = || {
+            let view = self.calls.node.cluster.view();
+            let call = view.calls.active().get(&self.call);
+            call.is_some_and(|call| !offered_media::ports_at(&view, call, &own).is_empty())
+        };
+        while is_in_use() {
             tokio::time::sleep(LINGER_POLL).await;
         }
         tokio::time::sleep(IN_FLIGHT).await;

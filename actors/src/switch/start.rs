@@ -217,6 +217,7 @@ fn start_media(node: &Arc<LocalNode>, config: &Config) -> Result<(Media, mpsc::R
         Recordings::open(Arc::clone(node), config.recordings.clone()).map_err(StartError::Recordings)?;
     let media = Media {
         engine,
+        first_call: Arc::new(std::sync::Once::new()),
         prompts: Arc::new(PromptCache::new(node.cluster.clone())),
         speech: Default::default(),
         recordings: Arc::new(recordings),

@@ -12,6 +12,8 @@ use tandem_test_phones::monitor::{Call, Observations, Silence};
 pub(crate) struct History {
     /// Thresholds for the invariants.
     pub(crate) bounds: Bounds,
+    /// The RTP/RTCP port pairs of each node.
+    pub(crate) rtp_pairs: u16,
     /// When all long calls were up.
     pub(crate) from_ms: u64,
     /// When the workload was stopped.

@@ -94,7 +94,8 @@ fn history(
     faults::prepare(&world, &steps)?;
     let (clock, clients, observed) = (Instant::now(), ClientLog::default(), Observed::default());
     let hosts = (0..3).map(|index| network_mode.node(index)).collect();
-    let mut history = History { bounds: script.bounds(), hosts, ..History::default() };
+    let mut history =
+        History { bounds: script.bounds(), rtp_pairs: world.rtp_pairs(), hosts, ..History::default() };
     let done = std::thread::scope(|scope| {
         for index in 0..3 {
             let (world, observed) = (&world, &observed);
@@ -226,7 +227,8 @@ fn await_idle(world: &World) {
     while Instant::now() < deadline {
         let calls =
             (0..3).all(|index| world.api(index).items("/v1/calls").is_some_and(|calls| calls.is_empty()));
-        let is_idle = |index| nothing_left::leaks_in_metrics(&metrics(world, index)).is_empty();
+        let is_idle =
+            |index| nothing_left::leaks_in_metrics(&metrics(world, index), world.rtp_pairs()).is_empty();
         if calls && (0..world.layout().full_nodes()).all(is_idle) {
             return;
         }

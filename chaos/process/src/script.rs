@@ -33,6 +33,9 @@ pub(crate) struct Script {
     /// Sets `cluster.fast_detection` on all nodes.
     #[serde(default)]
     pub(crate) fast_detection: bool,
+    /// The RTP/RTCP port pairs of each node. With few, a restarted node soon reuses a port.
+    #[serde(default = "crate::world::rtp_pairs_max")]
+    pub(crate) rtp_pairs: u16,
     /// Puts the nodes behind a cloud's 1:1 NAT, which takes this long to move a service address.
     #[serde(default)]
     pub(crate) cloud_move_ms: Option<u32>,

@@ -36,6 +36,7 @@ pub(crate) struct World {
     /// The one-way delay between sites.
     site_delay_ms: u32,
     has_fast_detection: bool,
+    rtp_pairs: u16,
     nodes: [Mutex<Node>; 3],
 }
 
@@ -52,12 +53,11 @@ const FORMATION_TIMEOUT: Duration = Duration::from_secs(90);
 /// How long a node may take to apply a write that another node acknowledged.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// The first and last RTP port of each node.
-const RTP_PORTS: (u16, u16) = (20_000, 29_999);
+const FIRST_RTP_PORT: u16 = 20_000;
 
-/// The number of RTP/RTCP port pairs on each node. Each call leg uses one pair.
-pub(crate) fn rtp_port_pairs() -> f64 {
-    f64::from(RTP_PORTS.1 - RTP_PORTS.0 + 1) / 2.0
+/// The RTP/RTCP port pairs of each node, unless the script has fewer. Each call leg uses one pair.
+pub(crate) fn rtp_pairs_max() -> u16 {
+    5_000
 }
 
 impl World {
@@ -86,6 +86,7 @@ impl World {
             layout,
             site_delay_ms,
             has_fast_detection: script.fast_detection,
+            rtp_pairs: script.rtp_pairs.clamp(1, rtp_pairs_max()),
             nodes,
         };
         for index in 0..3 {
@@ -119,6 +120,15 @@ impl World {
     /// The nodes' sites and roles.
     pub(crate) fn layout(&self) -> Layout {
         self.layout
+    }
+
+    pub(crate) fn rtp_pairs(&self) -> u16 {
+        self.rtp_pairs
+    }
+
+    /// The first and last RTP port of each node.
+    fn rtp_ports(&self) -> (u16, u16) {
+        (FIRST_RTP_PORT, FIRST_RTP_PORT + 2 * self.rtp_pairs - 1)
     }
 
     /// The run's network.
@@ -174,7 +184,7 @@ impl World {
     fn write_config(&self, index: usize) -> anyhow::Result<()> {
         let (name, host) = (self.name(index), self.network_mode.node(index));
         let site = self.layout.site(index).name();
-        let (first, last) = RTP_PORTS;
+        let (first, last) = self.rtp_ports();
         // An older release does not know the key.
         let fast = if self.has_fast_detection { "fast_detection = true\n" } else { "" };
         fs::create_dir_all(self.folder(index))?;

@@ -3,6 +3,7 @@
 pub mod authority;
 pub mod follower;
 mod links;
+pub mod offered_media;
 pub mod takeover;
 
 pub(crate) use links::last_transferor;

@@ -241,6 +241,11 @@ impl Engine {
         Ok(Session::new(session, Arc::clone(&self.shared)))
     }
 
+    /// The address of every session's ends.
+    pub fn advertised_address(&self) -> IpAddr {
+        self.shared.advertise
+    }
+
     /// The SHA-256 fingerprints of the first and the second DTLS certificate.
     pub fn fingerprints(&self) -> [[u8; 32]; 2] {
         self.shared.fingerprints

@@ -148,6 +148,7 @@ pub(crate) fn history() -> History {
     };
     History {
         bounds: Bounds::default(),
+        rtp_pairs: 5_000,
         from_ms: 1_000,
         until_ms: 11_000,
         hosts: (1..=3).map(|n| std::net::Ipv4Addr::new(127, 0, 70, n)).collect(),

@@ -3,7 +3,6 @@
 
 use super::CheckResult;
 use crate::history::{FinalNodeState, History};
-use crate::world;
 use std::collections::BTreeMap;
 
 /// Gauges that are zero when there are no calls.
@@ -14,25 +13,26 @@ const FREE_PORTS: &str = "tandem_rtp_port_pairs_free";
 pub(super) fn check(history: &History) -> CheckResult {
     let mut result = CheckResult::default();
     for node in &history.final_states {
-        result.checked += gauges().filter(|(gauge, _)| node.metrics.contains_key(*gauge)).count();
-        result.violations.extend(leaks(node));
+        result.checked +=
+            gauges(history.rtp_pairs).filter(|(gauge, _)| node.metrics.contains_key(*gauge)).count();
+        result.violations.extend(leaks(node, history.rtp_pairs));
     }
     if history.calls().next().is_none() {
         result.checked = 0;
     }
-    result.stats = format!("{} RTP port pairs free on each node", world::rtp_port_pairs());
+    result.stats = format!("{} RTP port pairs free on each node", history.rtp_pairs);
     result
 }
 
 /// Each gauge with its expected value on an idle node.
-fn gauges() -> impl Iterator<Item = (&'static str, f64)> {
-    ZERO_WHEN_IDLE.into_iter().map(|gauge| (gauge, 0.0)).chain([(FREE_PORTS, world::rtp_port_pairs())])
+fn gauges(rtp_pairs: u16) -> impl Iterator<Item = (&'static str, f64)> {
+    ZERO_WHEN_IDLE.into_iter().map(|gauge| (gauge, 0.0)).chain([(FREE_PORTS, rtp_pairs.into())])
 }
 
 /// Describes the leaks that a node's metrics show.
-pub(crate) fn leaks_in_metrics(metrics: &BTreeMap<String, f64>) -> Vec<String> {
+pub(crate) fn leaks_in_metrics(metrics: &BTreeMap<String, f64>, rtp_pairs: u16) -> Vec<String> {
     let mut leaks = Vec::new();
-    for (gauge, wanted) in gauges() {
+    for (gauge, wanted) in gauges(rtp_pairs) {
         match metrics.get(gauge) {
             None => leaks.push(format!("{gauge} is missing")),
             Some(shown) if *shown == wanted => {}
@@ -45,8 +45,8 @@ pub(crate) fn leaks_in_metrics(metrics: &BTreeMap<String, f64>) -> Vec<String> {
     leaks
 }
 
-fn leaks(node: &FinalNodeState) -> Vec<String> {
-    let mut leaks = if node.is_witness { Vec::new() } else { leaks_in_metrics(&node.metrics) };
+fn leaks(node: &FinalNodeState, rtp_pairs: u16) -> Vec<String> {
+    let mut leaks = if node.is_witness { Vec::new() } else { leaks_in_metrics(&node.metrics, rtp_pairs) };
     if !node.calls.is_empty() {
         leaks.insert(0, format!("{} calls in the table", node.calls.len()));
     }

@@ -51,7 +51,7 @@ impl World {
         );
         fs::write(&command, script)?;
         fs::set_permissions(&command, Permissions::from_mode(0o755))?;
-        let (public_host, public_service, (first, last)) = (public(host), public(service), super::RTP_PORTS);
+        let (public_host, public_service, (first, last)) = (public(host), public(service), self.rtp_ports());
         Ok(format!(
             "[sip]\nudp = [\"{host}:5060\"]\ntcp = [\"{host}:5060\"]\nlocal_networks = [\"10.77.0.0/24\"]\n\
              [rtp]\nadvertise = \"{public_host}\"\nports = \"{first}-{last}\"\n\

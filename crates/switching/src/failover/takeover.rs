@@ -499,12 +499,3 @@ pub fn calls_of_phone(
     let has_phone = |call: &&state::Call| call::legs_of(view, call).any(|leg| leg.party.number == user);
     view.calls.of_tenant(spec.tenant).filter(has_phone).map(|call| call.id).collect()
 }
-
-/// Whether, according to the replicated state, a party of this call was last offered media at this address. The new
-/// owner commits the new SDP once every party has accepted it.
-pub fn has_media_at(view: &tandem_state::State, id: tandem_state::CallId, address: std::net::IpAddr) -> bool {
-    let connection = format!("c=IN {} {address}", if address.is_ipv4() { "IP4" } else { "IP6" });
-    let mut legs =
-        view.calls.active().get(&id).into_iter().flat_map(|record| crate::call::legs_of(view, record));
-    legs.any(|leg| leg.media.local_sdp.lines().any(|line| line == connection))
-}

@@ -3,7 +3,7 @@
 //! With dual stack, a pair is bound in both address families. A party can therefore use either, or change between them,
 //! and only the address in the SDP differs.
 
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::ops::RangeInclusive;
@@ -99,6 +99,12 @@ impl PortPool {
         self.cooling_down.pop_front().map(|(_, port)| port)
     }
 
+    /// Moves these pairs behind all other free ones, in the given order.
+    fn postpone(&mut self, ports: impl IntoIterator<Item = u16>) {
+        let rank: HashMap<u16, usize> = ports.into_iter().zip(1..).collect();
+        self.free.make_contiguous().sort_by_key(|port| rank.get(port));
+    }
+
     /// Releases a pair and starts its cool-down.
     pub(super) fn release(&mut self, now_us: u64, port: u16) {
         self.cooling_down.push_back((now_us.saturating_add(self.cool_down_us), port));
@@ -109,6 +115,11 @@ impl Engine {
     /// Marks the RTP and RTCP of the sessions that are opened from now on.
     pub fn set_dscp(&self, dscp: Dscp) {
         lock(&self.shared.ports).dscp = dscp;
+    }
+
+    /// Uses these RTP ports last, because parties of an earlier process still send to them.
+    pub fn postpone_ports(&self, ports: impl IntoIterator<Item = u16>) {
+        lock(&self.shared.ports).postpone(ports);
     }
 
     /// Keeps this many pairs for sessions with [`Priority::Emergency`].
@@ -215,6 +226,14 @@ mod tests {
         let first = pool.allocate(0).unwrap();
         pool.release(0, first);
         assert_ne!(pool.allocate(4_999_999), Some(first));
+    }
+
+    #[test]
+    fn postponed_pairs_are_used_last_and_need_no_cool_down() {
+        let mut pool = pool(20_000..=20_019);
+        pool.postpone([20_008, 30_000, 20_002]);
+        let taken: Vec<u16> = std::iter::from_fn(|| pool.allocate(0)).collect();
+        assert_eq!((taken.len(), &taken[8..]), (10, [20_008, 20_002].as_slice()));
     }
 
     #[test]
