@@ -71,6 +71,7 @@ impl Call {
     /// Handles a BYE (RFC 3261 section 15.1.2).
     pub(super) fn on_bye(&mut self, now: Now, id: LegId, key: ServerKey, message: &Message) {
         let is_caller = id == self.legs.caller.id;
+        self.legs.pause_after_on_net_leg(now, id);
         if self.transfers.is_transferor(id) {
             self.legs.respond_without_body(id, key, message, 200, None);
             if let Some(consulted) = self.transfers.end_consultation(&mut self.legs) {

@@ -20,11 +20,7 @@ impl Legs {
         if is_held || self.find_leg(id).is_some_and(super::Leg::is_asleep) {
             return self.terminate_leg(id);
         }
-        if self.find_leg(id).is_some_and(|leg| {
-            (leg.is_open_attempt() || leg.dialog.is_confirmed()) && leg.is_link() && !leg.is_transfer_link()
-        }) {
-            self.held_invites.pause_after_on_net_leg(now);
-        }
+        self.pause_after_on_net_leg(now, id);
         let Some(leg) = self.leg_mut(id) else { return };
         match leg.dialog.stage().clone() {
             Stage::Invited { key, invite } => {

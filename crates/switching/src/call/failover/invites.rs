@@ -19,7 +19,7 @@ const LINK_PAUSE_MS: u64 = 500;
 /// that it has forwarded back may go to the lost node. That call ends only with a retransmission or a repeated
 /// re-INVITE.
 const CARRIER_PAUSE_MS: u64 = 2_000;
-/// The same when a step or a transfer releases another tenant's party, whose call needs only a commit to end.
+/// The same when another tenant's party is released, refuses or hangs up. Its call needs only a commit to end.
 const ON_NET_PAUSE_MS: u64 = 40;
 /// How long a transferee's INVITEs wait for the CANCELs of the consultation call whose step it starts again. A phone
 /// without call waiting would otherwise be busy with that call.
@@ -57,10 +57,6 @@ impl HeldInvites {
         if previous.iter().any(|(leg, _)| is_carrier(leg) && (is_at_limit || is_answered(leg))) {
             self.pause_for(now, CARRIER_PAUSE_MS);
         }
-    }
-
-    pub(in crate::call) fn pause_after_on_net_leg(&mut self, now: Now) {
-        self.pause_for(now, ON_NET_PAUSE_MS);
     }
 
     pub(in crate::call) fn pause_for_consultation(&mut self, now: Now) {
@@ -103,6 +99,14 @@ impl Legs {
         if self.info.replicates_invite && !self.info.is_emergency && !self.is_emergency_leg(id) {
             self.held_invites.discard(id);
             self.held_invites.unproposed.push(id);
+        }
+    }
+
+    /// Pauses the next INVITEs if the leg that is about to end leads to another tenant.
+    pub(in crate::call) fn pause_after_on_net_leg(&mut self, now: Now, id: LegId) {
+        let has_call = |leg: &Leg| leg.is_open_attempt() || leg.dialog.is_confirmed();
+        if self.find_leg(id).is_some_and(|leg| has_call(leg) && leg.is_link() && !leg.is_transfer_link()) {
+            self.held_invites.pause_for(now, ON_NET_PAUSE_MS);
         }
     }
 

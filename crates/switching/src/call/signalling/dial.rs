@@ -390,6 +390,7 @@ impl Dialling {
         id: LegId,
         cause: Cause,
     ) {
+        legs.pause_after_on_net_leg(now, id);
         let Some(leg) = legs.leg_mut(id) else { return };
         if !matches!(leg.dialog.stage(), Stage::Inviting { .. } | Stage::Cancelling { .. }) {
             return;
