@@ -2,7 +2,8 @@ import { Alert, Button, Group, Modal, Stack, Text } from "@mantine/core";
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { ApiError, api, errorText, useGet } from "../api";
-import { t, verbatim } from "../i18n";
+import type { Message } from "../api/types";
+import { t } from "../i18n";
 import { Loaded, formatDateTime, toast } from "../kit";
 import { useNames } from "../kit/names";
 import { Fields } from "./Fields";
@@ -12,24 +13,26 @@ import { type Change, type Field, authorText, itemText, useTitles } from "./word
 /** An import can change many thousands of fields. */
 const FIELDS_AT_ONCE = 500;
 
-/** The server's words for a field that has changed again. */
-function conflictOf({ kind, tenant, key, path }: Field): string {
-  const name = tenant && kind !== "tenant" ? `${tenant}/${key}` : key;
-  return verbatim(`${kind.replaceAll("_", " ")} ${name} ${path} has changed since`);
-}
+const isConflictOf = ({ code, params }: Message, { kind, tenant, key, path }: Field): boolean =>
+  code === "changed_since" &&
+  params.kind === kind &&
+  params.key === key &&
+  params.path === path &&
+  (!tenant || kind === "tenant" || params.tenant === tenant);
 
 function Refusal({ error, fields }: { error: Error; fields: Field[] }) {
   const titleOf = useTitles(fields);
-  const explain = (reason: unknown) => {
-    const field = fields.find((one) => conflictOf(one) === reason);
-    if (!field) return errorText(reason);
+  const explain = (reason: Message) => {
+    const field = fields.find((one) => isConflictOf(reason, one));
+    if (!field) return errorText(reason.text);
     return t("{item}: “{field}” has changed again since.", { item: itemText(field), field: titleOf(field) });
   };
-  const reasons = error instanceof ApiError && error.errors.length > 0 ? error.errors : [error];
+  const reasons =
+    error instanceof ApiError && error.errors.length > 0 ? error.messages.map(explain) : [errorText(error)];
   return (
     <Alert color="red" title={t("Nothing was undone")} data-error>
       {reasons.map((reason, at) => (
-        <div key={at}>{explain(reason)}</div>
+        <div key={at}>{reason}</div>
       ))}
     </Alert>
   );

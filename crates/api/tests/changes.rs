@@ -42,6 +42,10 @@ async fn an_undo_keeps_later_changes_of_other_fields_and_names_a_conflict() {
         (refused.status, &refused.body["errors"]),
         (409, &json!(["extension acme/101 name has changed since"]))
     );
+    assert_eq!(
+        refused.body["messages"][0]["params"],
+        json!({"kind": "extension", "tenant": "acme", "key": "101", "path": "name"})
+    );
     for change in [&third, &first] {
         let reply = undo(&node, &admin, change).await;
         assert_eq!(reply.status, 204, "{}", reply.text);

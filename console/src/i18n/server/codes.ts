@@ -45,6 +45,7 @@ export interface ParamNames {
   can_park: "by" | "slot";
   cannot_receive_sms: never;
   card_being_charged: never;
+  changed_since: "path";
   check_clock: never;
   check_line: never;
   check_power: never;

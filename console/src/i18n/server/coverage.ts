@@ -20,7 +20,7 @@ type Tables = typeof FINDINGS &
   typeof WARNINGS;
 
 /** The pages that get these read their parameters. */
-type ReadByPage = "busy_loop" | "call_ends" | "referred_to" | "step_ends" | "version_scheduled";
+type ReadByPage = "busy_loop" | "call_ends" | "changed_since" | "referred_to" | "step_ends" | "version_scheduled";
 
 /** These stay in English. Most are about rate sheets, bank statements, carriers' bills and migrations. */
 type InEnglish =

@@ -8,6 +8,7 @@ use tandem_api_core::resources::{self, public_fields, roles_of, until_settled};
 use tandem_api_core::response::NoContent;
 use tandem_api_core::session::Session;
 use tandem_api_core::token::owner_name;
+use tandem_api_core::views::trash::kind_name;
 use tandem_api_core::warnings::{self, Warned};
 use tandem_api_core::workers::blocking;
 use tandem_cluster::archive::ConfigAction;
@@ -15,7 +16,7 @@ use tandem_state::command::IdempotencyKey;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::history::RecordedChange;
 use tandem_state::config::{ConfigChange, DynResource, Kind, Reference};
-use tandem_state::{ClusterTime, Command, TenantId};
+use tandem_state::{ClusterTime, Command, Message, TenantId, message};
 
 use super::fields::{differences, patch, reverted, versions};
 use crate::trash;
@@ -90,7 +91,7 @@ struct Undo<'a> {
     session: &'a Session,
     at: ClusterTime,
     wanted: ConditionalChanges,
-    conflicts: Vec<String>,
+    conflicts: Vec<Message>,
 }
 
 impl Undo<'_> {
@@ -104,8 +105,9 @@ impl Undo<'_> {
             return Ok(undo.wanted.with_all_puts(view));
         }
         undo.conflicts.truncate(CONFLICTS_SHOWN);
-        let detail = format!("nothing was undone: {}", undo.conflicts.join("; "));
-        Err(Problem { errors: undo.conflicts.into(), ..Problem::conflict(detail) })
+        let errors = Message::texts(&undo.conflicts);
+        let detail = format!("nothing was undone: {}", errors.join("; "));
+        Err(Problem { errors: errors.into(), messages: undo.conflicts.into(), ..Problem::conflict(detail) })
     }
 
     fn add(&mut self, change: &RecordedChange) -> Result<(), Problem> {
@@ -117,19 +119,22 @@ impl Undo<'_> {
         }
         let conflicts = match session.view.config().get(kind, owner, key) {
             None if change.after.is_none() => self.restore(change),
-            None => vec!["was deleted since".to_owned()],
-            Some(_) if change.after.is_none() => vec!["exists again".to_owned()],
+            None => vec!["was deleted since".into()],
+            Some(_) if change.after.is_none() => vec!["exists again".into()],
             Some(stored) if change.before.is_none() => self.remove(change, stored)?,
             Some(stored) => self.revert(change, stored)?,
         };
         let tenant = owner_name(&session.view, owner);
         let name =
             if tenant.is_empty() || kind == Kind::Tenant { key.clone() } else { format!("{tenant}/{key}") };
-        self.conflicts.extend(conflicts.iter().map(|why| format!("{} {name} {why}", kind.noun())));
+        let subject = format!("{} {name} ", kind.noun());
+        let about =
+            |why: Message| why.with("kind", &kind_name(kind)).with("tenant", &tenant).with("key", key);
+        self.conflicts.extend(conflicts.into_iter().map(|why| about(why).between(&subject, "")));
         Ok(())
     }
 
-    fn restore(&mut self, change: &RecordedChange) -> Vec<String> {
+    fn restore(&mut self, change: &RecordedChange) -> Vec<Message> {
         let trash = &self.session.view.trash;
         let is_own = |id: &u64| {
             trash
@@ -138,13 +143,13 @@ impl Undo<'_> {
                 .is_some_and(|one| (one.kind, &one.key, one.deleted) == (change.kind, &change.key, self.at))
         };
         let Some(id) = trash.ids_of(change.owner).rev().find(is_own) else {
-            return vec!["is not in the trash".to_owned()];
+            return vec!["is not in the trash".into()];
         };
         self.wanted.restores.push((u32::try_from(self.wanted.changes.len()).unwrap_or(u32::MAX), id));
         Vec::new()
     }
 
-    fn remove(&mut self, change: &RecordedChange, stored: &DynResource) -> Result<Vec<String>, Problem> {
+    fn remove(&mut self, change: &RecordedChange, stored: &DynResource) -> Result<Vec<Message>, Problem> {
         let (view, kind, key) = (&*self.session.view, change.kind, change.key.clone());
         if (kind.info().is_operator_managed)(&key) || stored.needs_operator(None) {
             self.session.require_operator()?;
@@ -157,7 +162,7 @@ impl Undo<'_> {
             .referring_to(change.owner, &Reference { kind, key: key.clone() })
             .any(|by| by.kind == Kind::VoicemailMessage)
         {
-            conflicts.push("has voicemail; delete it by hand".to_owned());
+            conflicts.push("has voicemail; delete it by hand".into());
         }
         self.wanted.changes.push(ConfigChange::Remove {
             tenant: owner_name(view, change.owner).to_owned(),
@@ -167,7 +172,7 @@ impl Undo<'_> {
         Ok(conflicts)
     }
 
-    fn revert(&mut self, change: &RecordedChange, stored: &DynResource) -> Result<Vec<String>, Problem> {
+    fn revert(&mut self, change: &RecordedChange, stored: &DynResource) -> Result<Vec<Message>, Problem> {
         let (now, mut paths) = (Value::from(public_fields(stored)), Vec::new());
         let [before, after] = versions_beside(change, &now);
         let wanted = reverted("", [&before, &after, &now], &mut paths);
@@ -189,7 +194,7 @@ impl Undo<'_> {
         };
         Ok(left
             .filter(is_unchanged)
-            .map(|path| format!("{path} cannot get its former value; set it by hand"))
+            .map(|path| format!("{path} cannot get its former value; set it by hand").into())
             .collect())
     }
 }
@@ -206,6 +211,6 @@ fn versions_beside(change: &RecordedChange, now: &Value) -> [Value; 2] {
     })
 }
 
-fn has_changed(path: &str) -> String {
-    format!("{path} has changed since")
+fn has_changed(path: &str) -> Message {
+    message!(changed_since(path), "{path} has changed since")
 }
