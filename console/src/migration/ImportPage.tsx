@@ -36,9 +36,6 @@ const TENANTS_LINKED = 10;
 const FILE_MAX = 128 * 2 ** 20;
 const TOO_LARGE = "The file has more than 128 MiB. Import it with the command tandem import.";
 
-/** The importer words its advice for the command line. */
-const withoutFlags = (warning: string): string => warning.replace(/give --[\w-]+/g, "go back and fill in that field");
-
 /** One FusionPBX holds many customers, and names them itself. */
 const hasDomains = ({ system }: Upload): boolean => system === "fusionpbx";
 
@@ -141,7 +138,7 @@ function Review({ checked, onBack }: { checked: Checked; onBack: () => void }): 
         <ErrorAlert error={load.error} />
       </Section>
       <Findings title="Refused by the cluster" lines={failures} isGrave />
-      <Findings title="Collisions and warnings" lines={warnings.map(withoutFlags)} />
+      <Findings title="Collisions and warnings" lines={warnings} />
       <Report report={result} />
     </Stack>
   );

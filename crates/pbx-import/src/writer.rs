@@ -145,7 +145,7 @@ impl<'a> Writer<'a> {
         if self.tenant.missing_audio > 0 {
             let count = self.tenant.missing_audio;
             self.warn(&format!(
-                "prompts, greetings or messages without their audio file: {count}; give --audio"
+                "prompts, greetings or messages without their audio file: {count}; give the audio files (--audio)"
             ));
         }
         let finished = self.draft.finish()?;
@@ -204,7 +204,7 @@ impl<'a> Writer<'a> {
             Some(rules) if options.country.is_empty() => set(&mut optional, "dial_rules", rules),
             Some(rules) => set(&mut required, "dial_rules", rules),
             None => self.warn(
-                "its country is unknown, so emergency and national numbers do not work; give --country",
+                "its country is unknown, so emergency and national numbers do not work; give the country (--country)",
             ),
         }
         self.draft.begin(&pbx.tenant, required)?;
@@ -213,7 +213,9 @@ impl<'a> Writer<'a> {
         set_text(&mut optional, "timezone", &pbx.timezone);
         set_text(&mut optional, "language", &pbx.language);
         if pbx.timezone.is_empty() {
-            self.warn("its time zone is unknown, so opening hours are in UTC; give --timezone");
+            self.warn(
+                "its time zone is unknown, so opening hours are in UTC; give the time zone (--timezone)",
+            );
         }
         if !pbx.aliases.is_empty() {
             let aliases = pbx.aliases.iter().map(|alias| alias.to_ascii_lowercase());
