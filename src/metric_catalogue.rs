@@ -81,7 +81,12 @@ const CALLS: &[Metric] = &[
         "Active calls in the whole cluster. Every node reports the same calls, so do not sum this across \
          nodes.",
     ),
-counter("tandem_queue_events_total", "Events of queues, such as `queue.joined` and `queue.abandoned`. One node counts each.").by(&["event"]),
+    gauge(
+        "tandem_phone_tests_failed",
+        "Combinations of tenant, phone model and firmware whose last phone test has failed a check. Every node reports \
+         the same.",
+    ),
+    counter("tandem_queue_events_total", "Events of queues, such as `queue.joined` and `queue.abandoned`. One node counts each.").by(&["event"]),
     counter(
         "tandem_calls_total",
         "Calls that ended or were refused, by hangup cause, such as `normal_clearing`, `busy` or `limit_reached`. \

@@ -39,6 +39,7 @@ test("a failed phone test is listed, and shown where its model is chosen", async
   await logIn("operator", { path: "/registrations?tab=tests" });
   await expect(row.first()).toBeVisible();
   await inspect(page, "operator-list");
+  expect(await (await page.request.get("/metrics")).text()).toMatch(/^tandem_phone_tests_failed [1-9]/m);
 });
 
 test("an administrator sets an attended transfer's code, and users see it", async ({ page, makeTenant, logIn }) => {

@@ -8,6 +8,7 @@ use axum::response::Response;
 use metrics::{counter, gauge, histogram};
 use tandem_state::commerce::{Standing, Work};
 use tandem_state::outbox::TaskStatus;
+use tandem_state::trunks::test_runs::CheckResult;
 use tandem_state::{Role, State};
 
 use crate::api::Api;
@@ -20,6 +21,9 @@ pub async fn refresh(api: &Api) {
     api.cluster.refresh_gauges();
     gauge!("tandem_state_calls").set(saturating_u32(view.calls.active().len()));
     gauge!("tandem_state_registrations").set(saturating_u32(view.registrations.bindings().len()));
+    let failed =
+        view.registrations.verdicts().values().filter(|one| one.results.contains(&CheckResult::Fail));
+    gauge!("tandem_phone_tests_failed").set(saturating_u32(failed.count()));
     let calls = view.calls.active().values().filter(|call| call.owner == own).count();
     gauge!("tandem_node_calls").set(saturating_u32(calls));
     gauge!("tandem_node_registrations").set(view.registrations.bindings_at(&view.nodes, own));
