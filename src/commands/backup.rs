@@ -21,13 +21,13 @@ use crate::output::{escape_controls, print, progress};
 /// Writes a backup to a file that must not exist yet.
 pub(super) async fn backup(client: Client, file: PathBuf, skip_damaged: bool) -> anyhow::Result<()> {
     let passphrase = passphrase()?;
-    let new = NewFile::create(&file)?;
+    let mut new = NewFile::create(&file)?;
     // A node of release 1.0 refuses the field.
     let body = match skip_damaged {
         true => json!({ "passphrase": passphrase, "skip_damaged": true }),
         false => json!({ "passphrase": passphrase }),
     };
-    let bytes = client.post_download("/v1/cluster/backup", &body, &mut Download::new(&new.file)).await?;
+    let bytes = client.post_download("/v1/cluster/backup", &body, &mut Download::new(&mut new)).await?;
     new.keep()?;
     if skip_damaged {
         progress(
@@ -43,7 +43,7 @@ pub(super) fn backup_stopped(config: &Path, file: &Path, skip_damaged: bool) -> 
     if passphrase.chars().count() < PASSPHRASE_MIN {
         return Err(refused(format!("the passphrase must have at least {PASSPHRASE_MIN} characters"), ""));
     }
-    let new = NewFile::create(file)?;
+    let mut new = NewFile::create(file)?;
     // Only this thread becomes the data's owner, who may have no right to the backup's folder.
     let write = || {
         switch_to_owner(&config.data)?;
@@ -54,7 +54,7 @@ pub(super) fn backup_stopped(config: &Path, file: &Path, skip_damaged: bool) -> 
                 objects,
                 &passphrase,
                 skip_damaged,
-                &new.file,
+                &mut new,
             )
             .await;
             let (head, losses) = written.map_err(|error| {
@@ -83,9 +83,10 @@ pub(super) fn backup_stopped(config: &Path, file: &Path, skip_damaged: bool) -> 
 
 /// A file that only its owner can read. It has another name until it is kept, and is deleted otherwise.
 pub(super) struct NewFile {
-    pub(super) file: File,
+    file: File,
     pub(super) partial: PathBuf,
     name: PathBuf,
+    unsynced: usize,
 }
 
 impl NewFile {
@@ -99,7 +100,7 @@ impl NewFile {
         let file = options.open(&partial).map_err(|error| {
             refused(format!("{}: {error}", partial.display()), creation_hint(error.kind()))
         })?;
-        Ok(NewFile { file, partial, name: name.to_owned() })
+        Ok(NewFile { file, partial, name: name.to_owned(), unsynced: 0 })
     }
 
     pub(super) fn keep(mut self) -> io::Result<()> {
@@ -108,6 +109,22 @@ impl NewFile {
         // The two names are the same for a file that ends in `.part`.
         self.partial.clear();
         Ok(())
+    }
+}
+
+/// The file may be on a node's disk, where the syncs of the Raft log would wait behind one long sync at the end.
+impl Write for NewFile {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        const UNSYNCED_MAX: usize = 2 * 1024 * 1024;
+        if self.unsynced >= UNSYNCED_MAX {
+            self.file.sync_data()?;
+            self.unsynced = 0;
+        }
+        self.file.write(bytes).inspect(|written| self.unsynced += written)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.flush()
     }
 }
 

@@ -40,16 +40,16 @@ pub(super) async fn export(client: Client, tenant: &str, file: &Path) -> anyhow:
             "choose another",
         ));
     }
-    let new = NewFile::create(file)?;
+    let mut new = NewFile::create(file)?;
     let (client, path) = (client.with_timeout(EXPORT_TIMEOUT)?, scoped(Some(tenant), "archive"));
-    client.download_with(&path, ("x-tandem-passphrase", &passphrase), &mut Download::new(&new.file)).await?;
+    client.download_with(&path, ("x-tandem-passphrase", &passphrase), &mut Download::new(&mut new)).await?;
     finish_export(new, file, &passphrase)
 }
 
 /// Needs no cluster. It downloads the audio that had moved to an object store with the backup's own credentials.
 pub(super) fn export_of_backup(backup: &Path, tenant: &str, file: &Path) -> anyhow::Result<()> {
     let (passphrase, mut from) = (passphrase()?, open(backup)?);
-    let new = NewFile::create(file)?;
+    let mut new = NewFile::create(file)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     // A bucket that fails as a whole is not asked again.
     let mut buckets: BTreeMap<String, Option<Bucket>> = BTreeMap::new();
@@ -71,7 +71,7 @@ pub(super) fn export_of_backup(backup: &Path, tenant: &str, file: &Path) -> anyh
         &passphrase,
         tenant,
         &mut download,
-        &mut &new.file,
+        &mut new,
     )
     .map_err(with_hint)?;
     finish_export(new, file, &passphrase)
