@@ -19,6 +19,12 @@ mkdir "$work/tandem.service.d"
 cp deploy/systemd/service-address.conf "$work/tandem.service.d/"
 systemd-analyze verify --man=no "$work/tandem.service"
 
+say "the same holds for the loader of RTP in the kernel"
+sed 's,^ExecStart=.*,ExecStart=/bin/true,' deploy/systemd/tandem-rtp@.service >"$work/tandem-rtp@.service"
+cp deploy/systemd/tandem-rtp.socket "$work"
+systemd-analyze verify --man=no "$work/tandem-rtp.socket" "$work/tandem-rtp@.service"
+systemd-analyze security --offline=true --no-pager --threshold=25 "$work/tandem-rtp@.service" | tail -1
+
 say "the unit restarts a node without end, unless the node was removed"
 for setting in StartLimitIntervalSec=0 Restart=on-failure RestartSec=5 RestartPreventExitStatus=78; do
     grep -qx "$setting" deploy/systemd/tandem.service || { say "the unit lacks $setting"; exit 1; }

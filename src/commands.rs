@@ -75,6 +75,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Node(NodeCommand::Run { config, log_json, guarded_by }) => {
             node::run(&config, log_json, guarded_by)
         }
+        Command::Node(NodeCommand::RtpLoader) => node::rtp_kernel::run_loader(),
         Command::Node(NodeCommand::Drain { node, reason, wait: seconds, remote }) => {
             let wait = Duration::from_secs(seconds);
             with_client(&remote, |client| drain::drain(client, node, &reason, wait, remote.format()))

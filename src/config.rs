@@ -23,6 +23,7 @@ use tandem_state::{PhoneAccess, Transport};
 
 pub(crate) use self::acme::{Acme, certificate_name};
 use self::addresses::{Addresses, RtpAddress};
+pub(crate) use self::file::KernelMode;
 use self::file::{File, Ports, ServiceTable, SipTable};
 use crate::failure::refused;
 
@@ -62,6 +63,7 @@ pub(crate) struct Config {
     /// With dual stack, the IPv6 addresses of media. The two above are IPv4 then.
     pub(crate) rtp_ipv6: Option<RtpAddress<Ipv6Addr>>,
     pub(crate) rtp_ports: Ports,
+    pub(crate) rtp_kernel: KernelMode,
     pub(crate) rtp_dscp: tandem_transport::dscp::Dscp,
     pub(crate) sip_dscp: tandem_transport::dscp::Dscp,
     /// The media timeout of an answered call.
@@ -240,6 +242,7 @@ impl Config {
             rtp_advertise: media.advertise,
             rtp_ipv6,
             rtp_ports: rtp.ports,
+            rtp_kernel: rtp.kernel.for_tests(),
             rtp_dscp: rtp.dscp.0,
             sip_dscp: sip.dscp.0,
             no_media_s: rtp.no_media_s,

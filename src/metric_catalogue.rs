@@ -421,7 +421,7 @@ const RTP: &[Metric] = &[
         "tandem_rtp_late_rounds_total",
         "The periods in `tandem_rtp_rounds_total` that passed while a worker's timer was overdue.",
     ),
-    counter("tandem_rtp_batch_pauses_total", "Pauses of up to 2 ms in which a busy media worker let packets accumulate."),
+    counter("tandem_rtp_batch_pauses_total", "Pauses of up to 0.25 ms in which a busy media worker let packets accumulate."),
     gauge(
         "tandem_cpu_steal_ratio",
         "The share of this machine's CPU time that its hypervisor withheld in the last 2 s, from 0 to 1.",
@@ -429,6 +429,11 @@ const RTP: &[Metric] = &[
     gauge("tandem_g729_streams", "Audio streams that `tandem-g729` encodes."),
     counter("tandem_g729_frames_dropped_total", "Frames of 20 ms that `tandem-g729` did not encode, because it was behind or had failed."),
     gauge("tandem_rtp_sessions", "Open media sessions on this node."),
+    gauge("tandem_rtp_kernel_streams", "RTP streams that the kernel forwards on this node. A call has one in each direction."),
+    counter(
+        "tandem_rtp_kernel_packets_total",
+        "RTP packets that the kernel has forwarded. `tandem_rtp_packets_total` includes them.",
+    ),
     counter(
         "tandem_media_faults_total",
         "Media faults that the CDRs of this node's calls name. `fault` is the code, such as `no_rtp` or `sip_alg`.",

@@ -26,6 +26,7 @@ pub(crate) mod pid;
 mod public_side;
 pub(crate) mod requests;
 mod rtp_check;
+pub(crate) mod rtp_kernel;
 mod secret_file;
 pub(crate) mod signals;
 mod suppliers;

@@ -96,6 +96,11 @@ impl Switch {
         env.decide(|ctx| explain::explain(ctx, tenant, from, dialled))
     }
 
+    /// The media workers.
+    pub fn media_engine(&self) -> tandem_transport::rtp::Engine {
+        self.handles.calls.media.engine.clone()
+    }
+
     /// The local addresses of the SIP sockets for UDP.
     pub fn udp_addresses(&self) -> Vec<std::net::SocketAddr> {
         self.handles.client.env.decide(|ctx| ctx.here.udp.clone())
@@ -176,6 +181,8 @@ impl Switch {
         metrics::counter!("tandem_sip_connections_refused_total").absolute(sip.connections_refused);
         metrics::counter!("tandem_service_restarts_total", "service" => "sip-sockets").absolute(sip.restarts);
         metrics::gauge!("tandem_rtp_sessions").set(rtp.sessions as f64);
+        metrics::gauge!("tandem_rtp_kernel_streams").set(rtp.kernel_streams as f64);
+        metrics::counter!("tandem_rtp_kernel_packets_total").absolute(rtp.in_kernel);
         metrics::gauge!("tandem_rtp_port_pairs_free").set(rtp.ports_free as f64);
         metrics::counter!("tandem_rtp_packets_total", "dir" => "in").absolute(rtp.received);
         metrics::counter!("tandem_rtp_packets_total", "dir" => "out").absolute(rtp.sent);

@@ -25,8 +25,10 @@ strip "$root/usr/bin/tandem"
 ../../fax/build.sh "$work/fax"
 put 755 "$work/fax/tandem-fax" usr/bin/tandem-fax
 strip "$root/usr/bin/tandem-fax"
-put 644 ../systemd/tandem.service usr/lib/systemd/system/tandem.service
-sed -i 's,/usr/local/bin/,/usr/bin/,; /^# One node/d' "$root/usr/lib/systemd/system/tandem.service"
+for unit in tandem.service tandem-rtp.socket tandem-rtp@.service; do
+    put 644 "../systemd/$unit" "usr/lib/systemd/system/$unit"
+    sed -i 's,/usr/local/bin/,/usr/bin/,; 1d' "$root/usr/lib/systemd/system/$unit"
+done
 put 644 ../systemd/service-address.conf usr/share/doc/tandem/examples/service-address.conf
 put 644 ../coturn/turnserver.conf usr/share/doc/tandem/examples/turnserver.conf
 for file in nginx.conf haproxy.cfg kamailio.cfg dispatcher.list; do

@@ -71,6 +71,17 @@ adds_g729() {
         [ "$(head -c 324 /dev/zero | tandem-g729 | wc -c)" = 20 ] && dpkg -P tandem-g729
 }
 
+# The node's address is a loopback address, for which `auto` loads nothing.
+forwards_in_the_kernel() {
+    sed -i '/^\[rtp\]/a kernel = "on"' $config && { grep -q '^kernel' $config || printf '[rtp]\nkernel = "on"\n' >>$config; } &&
+        systemctl restart tandem && within 60 is_in_the_kernel &&
+        grep -x 'CapEff:.0*400' "/proc/$(node)/status" && systemctl kill --signal=KILL 'tandem-rtp@*' &&
+        sleep 2 && within 60 has_loader && within 60 is_in_the_kernel
+}
+is_in_the_kernel() { doctor_says 'RTP forwarding' | grep -F 'in the kernel' | grep -vF userspace; }
+has_no_loader() { ! has_loader && [ ! -e /run/tandem-rtp.socket ]; }
+has_loader() { systemctl list-units --state=running 'tandem-rtp@*' | grep -F tandem-rtp@; }
+
 # The build under test may be one for faults, and says so.
 is_quiet() {
     ! journalctl --no-pager -o cat -u tandem | grep -v 'this is a test build' | grep -E 'WARN|Unknown|Failed to|not permitted|denied'
@@ -84,7 +95,7 @@ holds_an_address() {
 has_address() { ip address show dev eth0 | grep -F 198.51.100.11; }
 
 stops() {
-    systemctl stop tandem && [ "$(systemctl show -P Result tandem)" = success ] && ! has_address
+    systemctl stop tandem && [ "$(systemctl show -P Result tandem)" = success ] && ! has_address && within 10 has_no_loader
 }
 
 removes() {
@@ -150,6 +161,7 @@ step "the command after it makes a first tenant" first_tenant
 step "killed by SIGKILL, the node comes back" comes_back
 step "an upgrade restarts the node, which keeps its state" upgrades
 step "with tandem-g729, the restarted node transcodes G.729" adds_g729
+step "a loader attaches RTP in the kernel for a node without its rights, and is replaced" forwards_in_the_kernel
 step "the node and systemd have nothing to complain of" is_quiet
 step "the node puts a service address on its interface" holds_an_address
 step "it stops in order, and the address is gone" stops

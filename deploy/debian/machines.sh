@@ -109,10 +109,10 @@ run_nspawn() {
         mkdir -p "$cgroup/${work##*/}/n$1"
         echo 0 >"$cgroup/${work##*/}/n$1/cgroup.procs"
     done
-    # The unit lets the process of a fax use Landlock, which nspawn would filter.
+    # The units use bpf and Landlock, which nspawn would filter.
     exec systemd-nspawn --quiet --boot --directory="$work/n$1" --keep-unit --register=no --console=passive \
-        --network-namespace-path="/run/netns/n$1" --resolv-conf=off --link-journal=no --capability=CAP_NET_ADMIN \
-        --system-call-filter='landlock_create_ruleset landlock_add_rule landlock_restrict_self'
+        --network-namespace-path="/run/netns/n$1" --resolv-conf=off --link-journal=no --capability=CAP_NET_ADMIN,CAP_BPF \
+        --system-call-filter='bpf landlock_create_ruleset landlock_add_rule landlock_restrict_self'
 }
 
 boot() {

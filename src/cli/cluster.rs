@@ -23,6 +23,9 @@ pub(crate) enum NodeCommand {
         #[arg(long, hide = true, value_name = "PID")]
         guarded_by: Option<u32>,
     },
+    /// Attach the kernel's RTP relay for the node at the standard input; only a node or `tandem-rtp.socket` runs this
+    #[command(hide = true, after_help = "Example:\n  tandem node rtp-loader    # as in tandem-rtp@.service")]
+    RtpLoader,
     /// Drain a node before maintenance: it accepts no new calls or registrations, and its active calls move to other
     /// nodes
     #[command(

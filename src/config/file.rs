@@ -117,6 +117,29 @@ pub(super) struct RtpTable {
     pub(super) dscp: Marking,
     /// The RTP timeout: an answered call without any media ends after this time. Type: integer, seconds. Default: `60`.
     pub(super) no_media_s: u32,
+    /// Whether the [kernel forwards](../operations/rtp-in-the-kernel.md) plain RTP. Type: `"auto"`, `"on"` or `"off"`.
+    /// Default: `"auto"`.
+    pub(super) kernel: KernelMode,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum KernelMode {
+    Auto,
+    On,
+    Off,
+}
+
+impl KernelMode {
+    /// In the development build, `TANDEM_RTP_KERNEL` replaces `auto`, so that any test can run on both paths.
+    pub(super) fn for_tests(self) -> KernelMode {
+        match std::env::var("TANDEM_RTP_KERNEL").as_deref() {
+            _ if !cfg!(feature = "faults") || self != KernelMode::Auto => self,
+            Ok("on") => KernelMode::On,
+            Ok("off") => KernelMode::Off,
+            _ => self,
+        }
+    }
 }
 
 /// The node's API URL is `http://` and the `listen` address. With `[tls]` or `[acme]`, or if the address is
@@ -317,6 +340,7 @@ impl Default for RtpTable {
             advertise: None,
             ports: Ports { first: 20_000, last: 29_999 },
             no_media_s: 60,
+            kernel: KernelMode::Auto,
             dscp: Marking(Dscp::EF),
         }
     }

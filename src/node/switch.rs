@@ -19,6 +19,7 @@ use tandem_state::{Binding, CallId, Cdr, Principal, Role, State, TenantId};
 use crate::config::Config;
 use crate::node::certificate::Certificates;
 use crate::node::limits::FileBudget;
+use crate::node::rtp_kernel;
 
 /// The time that calls get at shutdown to end and commit their CDRs.
 const SHUTDOWN_GRACE: Duration = Duration::from_secs(4);
@@ -95,6 +96,11 @@ impl Switch {
             self.services.spawn(job.name, job.start);
         }
         super::public_side::start(&self.services, cluster, config);
+        let (node, engine) = (cluster.clone(), running.media_engine());
+        let (request, mode) = (rtp_kernel::request(config), config.rtp_kernel);
+        self.services.spawn("rtp-kernel", move || {
+            rtp_kernel::serve(node.clone(), engine.clone(), request.clone(), mode)
+        });
         #[cfg(feature = "faults")]
         self.serve_faults(config, cluster, Some(running.clone()));
         self.adapter.running.get_or_init(|| running);

@@ -18,6 +18,7 @@ mod gateways;
 mod hours;
 mod ipv6;
 mod ivr;
+mod kernel_rtp;
 mod mailboxes;
 mod mails;
 mod media_timeout;

@@ -32,7 +32,7 @@ const API: &[&str] = &[
 ];
 
 /// The workspace crates that each crate may depend on.
-const EDGES: [(&str, &[&str]); 29] = [
+const EDGES: [(&str, &[&str]); 30] = [
     ("tandem-sandbox", &[]),
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),
@@ -40,6 +40,7 @@ const EDGES: [(&str, &[&str]); 29] = [
     ("tandem-encoding-derive", &[]),
     ("tandem-sip", &[]),
     ("tandem-media", &[]),
+    ("tandem-kernel-relay", &[]),
     ("tandem-state", &["tandem-callflow", "tandem-fair-slots", "tandem-encoding"]),
     ("tandem-billing", &["tandem-state"]),
     ("tandem-sheets", &["tandem-state"]),
@@ -49,7 +50,7 @@ const EDGES: [(&str, &[&str]); 29] = [
         "tandem-switching",
         &["tandem-callflow", "tandem-fair-slots", "tandem-sip", "tandem-media", "tandem-state"],
     ),
-    ("tandem-transport", &["tandem-fair-slots", "tandem-sip", "tandem-media"]),
+    ("tandem-transport", &["tandem-fair-slots", "tandem-sip", "tandem-media", "tandem-kernel-relay"]),
     ("tandem-storage", &["tandem-encoding", "tandem-reports", "tandem-state"]),
     (
         "tandem-cluster",

@@ -18,6 +18,7 @@ mod payloads;
 mod processors;
 mod reception;
 mod report;
+mod shortcut;
 #[cfg(test)]
 mod tests;
 mod tones;
@@ -39,6 +40,7 @@ use crate::stream::{Received, Sent, SequenceStatus, Source, StreamSeed};
 use end::End;
 pub use evidence::{BadSeconds, Drift, Evidence, Expected, Path, Unconfirmed};
 use payloads::{PayloadMap, Payloads};
+pub use shortcut::Shortcut;
 
 /// Maximum number of ends in a session.
 pub const ENDS_MAX: usize = 128;
@@ -234,7 +236,8 @@ impl Relay {
         // A processor has reported a key whose rest is withheld.
         let digit = end_state.new_dtmf_digit(header, packet).filter(|_| !end_state.codes.is_withheld(header));
         let (is_withheld, follows_withheld) = self.filter_codes(now_us, end, header, digit)?;
-        self.last_received_us = Some(now_us);
+        // A replayed packet may be older than the other end's last one.
+        self.last_received_us = self.last_received_us.max(Some(now_us));
         let event = if is_withheld { processor::Event::WithheldDigit } else { processor::Event::Digit };
         self.events.extend(digit.or(tones.digit).map(|key| event(end, key)));
         if !self.processors.is_empty() && !tones.is_tone {

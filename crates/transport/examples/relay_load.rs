@@ -1,13 +1,15 @@
-//! Measures the cost of relaying: `cargo run --release -p tandem-transport --example relay_load -- CALLS SECONDS`.
+//! Measures the cost of relaying: `cargo run --release -p tandem-transport --example relay_load -- CALLS SECONDS
+//! WORKERS MODE`. MODE is `worker`, `kernel` (as root) or `direct`, which has no relay.
 //!
 //! Two phones per call send G.711 every 20 ms through an engine in this process. The program prints the CPU time of the
-//! media workers (from /proc, by thread name) per packet and per call-minute, the loss, and the delay from the send at
-//! one phone to the read at the other.
+//! media workers and of the sender per packet, the loss, and the delay from the send at one phone to the read at the
+//! other. The kernel forwards on the sender's time, so a packet costs what both times exceed those of `direct` by.
 
 #![allow(clippy::print_stdout, reason = "a benchmark prints its results")]
 
 use std::fs;
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
+use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
@@ -16,12 +18,16 @@ use std::time::{Duration, Instant};
 use rtp_rs::RtpPacketBuilder;
 use rustix::buffer::spare_capacity;
 use rustix::event::{Timespec, epoll};
+use tandem_kernel_relay::Request;
+use tandem_kernel_relay::loader::{self, Hook};
 use tandem_media::plan::{EndId, EndPlan, MediaPlan};
 use tandem_transport::rtp::{Engine, RtpConfig, Session};
 
 /// Send times are spread over this many phases of the 20 ms interval, so that the phones are not synchronized.
 const PHASES: usize = 20;
 const WORKER_PREFIX: &str = "rtp-";
+const LISTEN: Ipv4Addr = Ipv4Addr::new(127, 0, 5, 1);
+const SENDER: &str = "sender";
 
 struct Phone {
     socket: UdpSocket,
@@ -33,7 +39,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let calls: usize = arguments.next().map_or(Ok(400), |text| text.parse())?;
     let seconds: u64 = arguments.next().map_or(Ok(10), |text| text.parse())?;
     let workers: usize = arguments.next().map_or(Ok(1), |text| text.parse())?;
-    let listen = IpAddr::from([127, 0, 5, 1]);
+    let mode = arguments.next().unwrap_or_else(|| "worker".to_owned());
+    let listen = IpAddr::from(LISTEN);
     let media_timeout = Duration::from_secs(60);
     let config = RtpConfig {
         listen,
@@ -45,9 +52,13 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         identity: [7; 32],
     };
     let (engine, _events) = Engine::start(config)?;
+    let _loader = (mode == "kernel").then(|| use_kernel(&engine)).transpose()?;
     let (mut phones, mut sessions) = (Vec::new(), Vec::new());
     for _ in 0..calls {
-        let (session, pair) = call(&engine)?;
+        let (session, mut pair) = call(&engine)?;
+        if let ("direct", [a, b]) = (mode.as_str(), &mut pair) {
+            (a.relay, b.relay) = (b.socket.local_addr()?, a.socket.local_addr()?);
+        }
         sessions.push(session);
         phones.extend(pair);
     }
@@ -56,27 +67,30 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let (stop, sent) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
     let sender = {
         let (phones, stop, sent) = (Arc::clone(&phones), Arc::clone(&stop), Arc::clone(&sent));
-        thread::spawn(move || send(&phones, began, &stop, &sent))
+        thread::Builder::new().name(SENDER.to_owned()).spawn(move || send(&phones, began, &stop, &sent))?
     };
     let receiver = {
         let (phones, stop) = (Arc::clone(&phones), Arc::clone(&stop));
         thread::spawn(move || receive(&phones, began, &stop))
     };
     thread::sleep(Duration::from_secs(1));
-    let (cpu_before, packets_before) = (worker_cpu_ns()?, engine.counters().received);
+    let reading =
+        || Ok::<_, std::io::Error>([cpu_ns(WORKER_PREFIX)?, cpu_ns(SENDER)?, sent.load(Ordering::SeqCst)]);
+    let before = reading()?;
     thread::sleep(Duration::from_secs(seconds));
-    let (cpu, packets) = (worker_cpu_ns()? - cpu_before, engine.counters().received - packets_before);
+    let after = reading()?;
+    let [worker_ns, sender_ns, packets] = [after[0] - before[0], after[1] - before[1], after[2] - before[2]];
     stop.store(true, Ordering::SeqCst);
     sender.join().map_err(|_| "the sender failed")?;
     let mut delays_us = receiver.join().map_err(|_| "the receiver failed")??;
     delays_us.sort_unstable();
     let at = |per_mille: usize| delays_us.get(delays_us.len() * per_mille / 1000).copied().unwrap_or(0);
-    let call_minutes = calls as f64 * seconds as f64 / 60.0;
-    println!("calls {calls}, workers {workers}, relayed {} packets/s", packets / seconds);
+    println!("calls {calls}, workers {workers}, {mode}: {} packets/s", packets / seconds);
+    let per_packet_us = |ns: u64| ns as f64 / 1e3 / packets as f64;
     println!(
-        "worker CPU: {:.2} us a packet, {:.4} s a call-minute",
-        cpu as f64 / 1e3 / packets as f64,
-        cpu as f64 / 1e9 / call_minutes
+        "CPU, us a packet: workers {:.2}, sender {:.2}",
+        per_packet_us(worker_ns),
+        per_packet_us(sender_ns)
     );
     println!(
         "sent {}, received {}, added delay p50 {} us, p99 {} us, max {} us",
@@ -87,6 +101,15 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         at(999)
     );
     Ok(())
+}
+
+/// The programs stay attached while the result lives.
+fn use_kernel(engine: &Engine) -> Result<UnixStream, Box<dyn std::error::Error>> {
+    let (ours, theirs) = UnixStream::pair()?;
+    thread::spawn(move || loader::serve(&theirs, Hook::of_this_kernel()));
+    let request = Request { ports: 20_000..=29_999, ipv4: Some(LISTEN), ipv6: None, has_loopback: true };
+    engine.use_kernel(&request.ask(&ours)?, Arc::new(|| Duration::MAX))?;
+    Ok(ours)
 }
 
 fn call(engine: &Engine) -> Result<(Session, [Phone; 2]), Box<dyn std::error::Error>> {
@@ -155,12 +178,12 @@ fn receive(phones: &[Phone], began: Instant, stop: &AtomicBool) -> std::io::Resu
     Ok(delays_us)
 }
 
-/// The CPU time that the engine's threads have used so far.
-fn worker_cpu_ns() -> std::io::Result<u64> {
+/// The CPU time that the threads with such a name have used so far, by the scheduler's clock.
+fn cpu_ns(prefix: &str) -> std::io::Result<u64> {
     let mut total = 0;
     for task in fs::read_dir("/proc/self/task")? {
         let path = task?.path();
-        if fs::read_to_string(path.join("comm"))?.starts_with(WORKER_PREFIX) {
+        if fs::read_to_string(path.join("comm"))?.starts_with(prefix) {
             let times = fs::read_to_string(path.join("schedstat"))?;
             total += times.split(' ').next().and_then(|ns| ns.parse::<u64>().ok()).unwrap_or(0);
         }

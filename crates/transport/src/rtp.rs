@@ -3,7 +3,7 @@
 //! [`Engine::open`] allocates a port pair per end and returns a [`Session`]; [`Session::apply`] sends a media plan to
 //! its worker. A session lives until it is closed, regardless of its handles, so a restarted call actor can find it
 //! again by ID ([`Engine::session`]). Relaying a packet involves no mailbox, lock or allocation: each worker runs its
-//! sessions' relays directly from `epoll`.
+//! sessions' relays directly from `epoll`, or [lets the kernel forward](Engine::use_kernel) their plain streams.
 
 mod counters;
 mod dtls;
@@ -22,6 +22,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use tandem_kernel_relay::{Maps, Unavailable};
 use tandem_media::plan::EndId;
 use tandem_media::relay::ENDS_MAX;
 use tandem_media::srtp::Keys;
@@ -33,12 +34,13 @@ use counters::Counters;
 use identity::Identity;
 use ports::{EndSockets, PortPool};
 use session::Shared as SessionShared;
-use worker::{Control, WorkerHandle};
+use worker::{Control, Kernel, WorkerHandle};
 
 pub use counters::RtpCounters;
 pub use ports::Priority;
 pub use rtcp_tap::{RtcpTap, TappedRtcp};
 pub use session::{Closing, PlanRejected, Session, SessionCounters, SessionId};
+pub use worker::LeaseTime;
 
 /// Receives the media events of an engine.
 pub type EventReceiver = mpsc::Receiver<Event>;
@@ -239,6 +241,24 @@ impl Engine {
         self.shared
             .send_control(worker, Control::Open { session: Arc::clone(&session), ends, cname: random() });
         Ok(Session::new(session, Arc::clone(&self.shared)))
+    }
+
+    /// Lets the kernel forward plain RTP, but never for longer than the lease lasts.
+    pub fn use_kernel(&self, maps: &Maps, lease: LeaseTime) -> Result<(), Unavailable> {
+        for worker in &self.shared.workers {
+            let (lease, counters) = (Arc::clone(&lease), Arc::clone(&self.shared.counters));
+            worker.send(Control::SetKernel(Some(Box::new(Kernel {
+                maps: maps.try_clone()?,
+                lease,
+                counters,
+            }))));
+        }
+        Ok(())
+    }
+
+    /// Takes all streams back from the kernel.
+    pub fn leave_kernel(&self) {
+        self.shared.workers.iter().for_each(|worker| worker.send(Control::SetKernel(None)));
     }
 
     /// The address of every session's ends.

@@ -291,6 +291,18 @@ impl End {
         tones.push(coding, header, packet::payload(packet))
     }
 
+    /// Whether the party's packets of this type are relayed without a look at their payload.
+    pub(super) fn ignores_payload(&self, payload_type: u8) -> bool {
+        let is_event = self.dtmf_payload_type == Some(payload_type)
+            || self.payloads.kind(payload_type) == processor::PayloadKind::TelephoneEvent;
+        !is_event && self.srtp.is_none() && self.ice.is_none() && self.tones.is_none()
+    }
+
+    /// Whether the next packet for the party needs no more than the offsets of the last one.
+    pub(super) fn only_relays(&self) -> bool {
+        self.srtp.is_none() && !self.resumed && !self.dtmf.as_ref().is_some_and(|sender| sender.is_pending())
+    }
+
     /// The address to send to, if the party may receive.
     pub(super) fn target(&self) -> Option<SocketAddr> {
         if self.may_receive { self.latch.target() } else { None }

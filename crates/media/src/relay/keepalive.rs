@@ -59,6 +59,12 @@ impl Relay {
         self.end(end).is_some_and(|end| end.latch.is_translated())
     }
 
+    /// Whether [`Relay::poll_packet`] would begin a burst of keep-alives.
+    pub fn is_keepalive_due(&self, now_us: u64) -> bool {
+        let mut ends = self.ends.iter().filter(|end| end.carries == MediaKind::Audio);
+        ends.any(|end| end.keepalive.as_ref().is_some_and(|keepalive| end.is_burst_due(now_us, keepalive)))
+    }
+
     /// The next keep-alive that is due, written into `out`, with its length.
     pub(super) fn keep_alive(&mut self, now_us: u64, out: &mut [u8]) -> Option<(Forward, usize)> {
         for (id, end) in (0..).map(EndId).zip(&mut self.ends) {

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// A snapshot of the counters. `sessions` and `ports_free` are gauges; the rest only increase.
+/// A snapshot of the counters. `sessions`, `kernel_streams` and `ports_free` are gauges; the rest only increase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct RtpCounters {
     /// Datagrams received.
@@ -13,6 +13,8 @@ pub struct RtpCounters {
     pub sent: u64,
     /// Octets sent.
     pub sent_octets: u64,
+    /// Those of the received and sent datagrams that the kernel has forwarded.
+    pub in_kernel: u64,
     /// Datagrams received but not relayed: stray, duplicate, on hold or of an unknown payload type.
     pub dropped: u64,
     /// Datagrams that the kernel rejected, or that were being processed when the process stalled.
@@ -29,6 +31,8 @@ pub struct RtpCounters {
     pub pauses: u64,
     /// Sessions that are open.
     pub sessions: u64,
+    /// Streams that the kernel may forward now.
+    pub kernel_streams: u64,
     /// Port pairs that are free or cooling down.
     pub ports_free: usize,
 }
@@ -40,6 +44,7 @@ pub(super) struct Counters {
     pub(super) received_octets: AtomicU64,
     pub(super) sent: AtomicU64,
     pub(super) sent_octets: AtomicU64,
+    pub(super) in_kernel: AtomicU64,
     pub(super) dropped: AtomicU64,
     pub(super) send_failed: AtomicU64,
     pub(super) events_dropped: AtomicU64,
@@ -48,6 +53,7 @@ pub(super) struct Counters {
     pub(super) late_rounds: AtomicU64,
     pub(super) pauses: AtomicU64,
     pub(super) sessions: AtomicU64,
+    pub(super) kernel_streams: AtomicU64,
 }
 
 /// One worker's counts since it last added them to [`Counters`].
@@ -57,6 +63,7 @@ pub(super) struct Tally {
     pub(super) received_octets: u64,
     pub(super) sent: u64,
     pub(super) sent_octets: u64,
+    pub(super) in_kernel: u64,
     pub(super) dropped: u64,
     pub(super) send_failed: u64,
 }
@@ -69,6 +76,7 @@ impl Counters {
             (&self.received_octets, tally.received_octets),
             (&self.sent, tally.sent),
             (&self.sent_octets, tally.sent_octets),
+            (&self.in_kernel, tally.in_kernel),
             (&self.dropped, tally.dropped),
             (&self.send_failed, tally.send_failed),
         ];
@@ -84,6 +92,7 @@ impl Counters {
             received_octets: get(&self.received_octets),
             sent: get(&self.sent),
             sent_octets: get(&self.sent_octets),
+            in_kernel: get(&self.in_kernel),
             dropped: get(&self.dropped),
             send_failed: get(&self.send_failed),
             events_dropped: get(&self.events_dropped),
@@ -92,6 +101,7 @@ impl Counters {
             late_rounds: get(&self.late_rounds),
             pauses: get(&self.pauses),
             sessions: get(&self.sessions),
+            kernel_streams: get(&self.kernel_streams),
             ports_free: 0,
         }
     }

@@ -10,6 +10,7 @@ mod commands;
 mod conferences;
 mod end_ports;
 mod freeze;
+mod kernel;
 mod live;
 mod pacing;
 #[cfg(test)]
@@ -36,11 +37,14 @@ use crate::clock::Clock;
 use batch::{BATCH_MAX, DATAGRAM_MAX, Datagrams};
 use conferences::Mixing;
 use freeze::StallDetector;
+use kernel::Step;
 use live::{Socket, WorkerSession};
 use pacing::Pacing;
 
 pub(super) use commands::{Control, WorkerHandle};
 pub(super) use end_ports::PAIRS_MAX;
+pub(super) use kernel::Kernel;
+pub use kernel::LeaseTime;
 
 /// Maximum number of sockets returned by one wait.
 const READY_MAX: usize = 256;
@@ -111,6 +115,7 @@ pub(super) fn start(number: usize, context: WorkerContext) -> io::Result<WorkerH
         tally: Tally::default(),
         handshakes: context.handshakes.clone(),
         rtcp_tap: Arc::clone(&context.rtcp_tap),
+        kernel: None,
     };
     let mut worker = Worker {
         next_round_us: context.clock.monotonic_us(),
@@ -249,6 +254,7 @@ impl Worker {
             self.current = self.clocked.get(at).copied();
             let live = self.current.and_then(|slot| self.slots.get_mut(slot)).and_then(Option::as_mut);
             let Some(live) = live else { continue };
+            live.make_way_for_keepalives(&mut self.resources, now_us);
             live.send_generated(&mut self.resources, now_us);
             self.context.forward_events(live);
             self.flush();
@@ -263,6 +269,7 @@ impl Worker {
         for slot in (self.round..self.slots.len()).step_by(ROUNDS) {
             self.current = Some(slot);
             let Some(live) = self.slots.get_mut(slot).and_then(Option::as_mut) else { continue };
+            live.catch_up_or_expire(&mut self.resources, now_us);
             live.send_reports(&mut self.resources, now_us);
             live.publish(now_us);
             if let Some(event) = live.poll_media_timeout(now_us, self.context.media_timeout_us) {

@@ -15,7 +15,7 @@ use tokio::sync::oneshot;
 
 use super::end_ports::{EndPorts, PAIRS_MAX};
 use super::pacing::BUSY_SESSIONS;
-use super::{Socket, Worker, WorkerSession};
+use super::{Kernel, Socket, Step, Worker, WorkerSession};
 use crate::rtp::lock;
 use crate::rtp::ports::EndSockets;
 use crate::rtp::session::{SessionCounters, SessionId, Shared};
@@ -58,6 +58,7 @@ pub(in crate::rtp) enum Control {
         session: SessionId,
         reply: oneshot::Sender<SessionCounters>,
     },
+    SetKernel(Option<Box<Kernel>>),
     /// The handles of all workers, indexed by worker number.
     SetPeers(Vec<WorkerHandle>),
     /// A conference's summed audio from another worker.
@@ -137,12 +138,20 @@ impl Worker {
             Control::Send { session, end, packet, to } => self.send(session, end, &packet, to),
             Control::Count { session, reply } => self.count(session, reply),
             Control::Close { session, reply } => self.close(session, reply),
+            Control::SetKernel(kernel) => self.set_kernel(kernel),
             Control::SetPeers(workers) => self.mixing.set_peers(workers),
             Control::ConferenceAudio { conference, worker, audio } => {
                 self.mixing.receive_remote(&conference, worker, *audio)
             }
             Control::Stop => self.stopped = true,
         }
+    }
+
+    fn set_kernel(&mut self, kernel: Option<Box<Kernel>>) {
+        for live in self.slots.iter_mut().flatten() {
+            live.settle(&mut self.resources, Step::TakeBack);
+        }
+        self.resources.kernel = kernel;
     }
 
     fn open(&mut self, session: Arc<Shared>, ends: Vec<(EndSockets, StreamSeed)>, cname: u64) {
@@ -156,6 +165,7 @@ impl Worker {
             shared: session,
             relay: Relay::new(cname),
             ends: Vec::new(),
+            in_kernel: Default::default(),
             is_timeout_reported: false,
             periods_reported: Vec::new(),
         };
@@ -189,6 +199,7 @@ impl Worker {
         let Some(live) = live else {
             return lock(&self.context.ports).release(now_us, sockets.port());
         };
+        live.settle(&mut self.resources, Step::TakeBack);
         let (slot, is_behind_nat) = (live.slot, live.relay.is_behind_nat(end));
         let Some(ports) = live.ports_mut(end) else {
             return lock(&self.context.ports).release(now_us, sockets.port());
@@ -211,6 +222,7 @@ impl Worker {
         self.current = self.by_id.get(&session).copied();
         let Some(slot) = self.current else { return };
         let Some(live) = self.slots.get_mut(slot).and_then(Option::as_mut) else { return };
+        live.settle(&mut self.resources, Step::TakeBack);
         live.relay.apply(now_us, plan);
         live.is_timeout_reported = false;
         self.context.forward_events(live);
@@ -228,7 +240,8 @@ impl Worker {
 
     fn count(&mut self, session: SessionId, reply: oneshot::Sender<SessionCounters>) {
         let now_us = self.context.clock.monotonic_us();
-        if let Some(live) = self.live(session) {
+        if let Some(live) = self.by_id.get(&session).and_then(|slot| self.slots.get_mut(*slot)?.as_mut()) {
+            live.settle(&mut self.resources, Step::CatchUp);
             // The requester may be gone, which is harmless.
             let _ = reply.send(live.counters(now_us));
         }
@@ -238,6 +251,7 @@ impl Worker {
         let now_us = self.context.clock.monotonic_us();
         let Some(slot) = self.by_id.get(&session).copied() else { return };
         let counters = self.slots.get_mut(slot).and_then(Option::as_mut).map(|live| {
+            live.settle(&mut self.resources, Step::TakeBack);
             live.relay.finish_processors();
             self.context.forward_events(live);
             live.publish(now_us);
@@ -252,7 +266,10 @@ impl Worker {
 
     /// Removes a session. Closing its sockets removes them from `epoll`, and its ports start their cool-down.
     pub(super) fn remove(&mut self, slot: usize) {
-        let Some(live) = self.slots.get_mut(slot).and_then(Option::take) else { return };
+        let Some(mut live) = self.slots.get_mut(slot).and_then(Option::take) else { return };
+        if let Some(kernel) = &mut self.resources.kernel {
+            live.in_kernel.abandon(kernel);
+        }
         self.by_id.remove(&live.shared.id);
         self.clocked.retain(|known| *known != slot);
         self.free_slots.push(slot);
@@ -262,11 +279,6 @@ impl Worker {
         let mut pool = lock(&self.context.ports);
         ports.into_iter().for_each(|port| pool.release(now_us, port));
         self.context.counters.sessions.fetch_sub(1, Ordering::Relaxed);
-    }
-
-    fn live(&mut self, session: SessionId) -> Option<&mut WorkerSession> {
-        let slot = *self.by_id.get(&session)?;
-        self.slots.get_mut(slot)?.as_mut()
     }
 }
 

@@ -6,13 +6,14 @@ use std::sync::Arc;
 use tandem_media::ice;
 use tandem_media::packet::{is_media, is_rtcp};
 use tandem_media::plan::EndId;
-use tandem_media::relay::{DatagramRoute, Forward, Relay, Rtcp};
+use tandem_media::relay::{DatagramRoute, FanOut, Forward, Relay, Rtcp};
 
 use super::super::counters::Tally;
 use super::super::session::{SessionCounters, Shared};
 use super::super::{Event, lock};
 use super::batch::Datagrams;
 use super::end_ports::EndPorts;
+use super::kernel::{Kernel, KernelStreams, Step};
 use crate::clock::Clock;
 use crate::rtp::dtls::DtlsQueue;
 
@@ -22,6 +23,7 @@ pub(super) struct WorkerSession {
     pub(super) shared: Arc<Shared>,
     pub(super) relay: Relay,
     pub(super) ends: Vec<EndPorts>,
+    pub(super) in_kernel: KernelStreams,
     /// The current media timeout has been reported.
     pub(super) is_timeout_reported: bool,
     /// For each end, the number of periods of its current silence that have been reported.
@@ -42,6 +44,7 @@ pub(super) struct WorkerResources {
     pub(super) tally: Tally,
     pub(super) handshakes: DtlsQueue,
     pub(super) rtcp_tap: Arc<crate::rtp::RtcpTap>,
+    pub(super) kernel: Option<Box<Kernel>>,
 }
 
 /// Identifies one of a worker's sockets. It is packed into an `epoll` token.
@@ -108,6 +111,71 @@ impl WorkerSession {
         (at, from): (Socket, SocketAddr),
         packet: &mut [u8],
     ) {
+        if self.in_kernel.is_empty() {
+            return self.handle(resources, now_us, (at, from), packet);
+        }
+        let (end, is_report) = (EndId(at.end), at.rtcp || is_rtcp(packet));
+        self.in_kernel.settle(&mut self.relay, resources, |inlet, _| match is_report {
+            true => Some(Step::CatchUp),
+            false => (inlet == end).then_some(Step::TakeBack),
+        });
+        let way_to_party = |live: &Self| (live.relay.latched(end), live.sender(end, false));
+        let before = way_to_party(self);
+        self.handle(resources, now_us, (at, from), packet);
+        if way_to_party(self) != before {
+            self.settle(resources, Step::TakeBack);
+        }
+    }
+
+    /// Takes one step for all streams in the kernel.
+    pub(super) fn settle(&mut self, resources: &mut WorkerResources, step: Step) {
+        self.in_kernel.settle(&mut self.relay, resources, |_, _| Some(step));
+    }
+
+    /// A stream that has fallen silent sends no packet that would end its grant.
+    pub(super) fn catch_up_or_expire(&mut self, resources: &mut WorkerResources, now_us: u64) {
+        self.in_kernel.settle(&mut self.relay, resources, |_, grant| {
+            Some(if now_us < grant.until_us() { Step::CatchUp } else { Step::TakeBack })
+        });
+    }
+
+    /// A keep-alive often only seems due, because the relay lags behind the kernel.
+    pub(super) fn make_way_for_keepalives(&mut self, resources: &mut WorkerResources, now_us: u64) {
+        for step in [Step::CatchUp, Step::TakeBack] {
+            if !self.in_kernel.is_empty() && self.relay.is_keepalive_due(now_us) {
+                self.settle(resources, step);
+            }
+        }
+    }
+
+    /// The local RTP port of a socket's pair.
+    fn port(&self, at: Socket) -> Option<u16> {
+        Some(self.ends.get(usize::try_from(at.end).ok()?)?.pair(at.pair)?.port())
+    }
+
+    /// Offers the kernel the successors of a packet that has just been rewritten for a sink.
+    fn offer(
+        &mut self,
+        kernel: &mut Kernel,
+        now_us: u64,
+        (at, from): (Socket, SocketAddr),
+        (fan_out, packet): (&FanOut, &[u8]),
+    ) {
+        if let Some(shortcut) = self.relay.shortcut(fan_out, from, packet)
+            && let (Some(port), Some(sink_port)) =
+                (self.port(at), self.port(self.sender(shortcut.sink, false)))
+        {
+            self.in_kernel.offer(kernel, now_us, (EndId(at.end), from), [port, sink_port], shortcut);
+        }
+    }
+
+    fn handle(
+        &mut self,
+        resources: &mut WorkerResources,
+        now_us: u64,
+        (at, from): (Socket, SocketAddr),
+        packet: &mut [u8],
+    ) {
         let end = EndId(at.end);
         if self.relay.uses_ice(end) && !is_media(packet) {
             return self.handle_stun_or_dtls(resources, at, from, packet);
@@ -141,6 +209,11 @@ impl WorkerSession {
         self.on_party_heard(at);
         while let Some(forward) = self.relay.forward(&mut fan_out, packet) {
             self.forward(resources, forward, packet);
+            if let Some(kernel) =
+                resources.kernel.as_deref_mut().filter(|_| from.is_ipv6() == forward.to.is_ipv6())
+            {
+                self.offer(kernel, now_us, (at, from), (&fan_out, packet));
+            }
         }
         if self.relay.has_processors() {
             self.send_generated(resources, now_us);

@@ -5,7 +5,7 @@ use super::READY_MAX;
 /// With this many sessions, a worker is busy.
 pub(super) const BUSY_SESSIONS: usize = 32;
 /// The time from one of a busy worker's turns to the next.
-const INTERVAL_US: u64 = 2_000;
+const INTERVAL_US: u64 = 250;
 
 /// Decides when a worker looks for packets again.
 #[derive(Debug, Default)]
