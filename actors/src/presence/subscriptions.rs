@@ -1,5 +1,6 @@
 //! BLF subscriptions. [`tandem_switching::presence::blf`] builds the NOTIFY.
 
+use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -18,6 +19,8 @@ pub(crate) struct Subscriptions {
     client: Client,
     /// Its lock also keeps the NOTIFYs of a subscription in the order of their numbers.
     busy: Mutex<BusyExtensions>,
+    /// The subscriptions whose NOTIFY was due while this node had no lease. One task empties it.
+    owed: Mutex<BTreeSet<(TenantId, String)>>,
 }
 
 /// The interval between scans for expired subscriptions.
@@ -32,10 +35,14 @@ const FIRST_NOTIFY_DELAY: Duration = Duration::from_millis(50);
 const ORPHANS_DELAY: Duration = Duration::from_millis(500);
 /// The pause after each slice of those NOTIFYs, so that they and their responses fill no queue.
 const ORPHANS_PAUSE: Duration = Duration::from_millis(20);
+/// The owed NOTIFYs between two such pauses.
+const OWED_SLICE: usize = 100;
+/// How often owed NOTIFYs look for a lease.
+const LEASE_POLL: Duration = Duration::from_millis(200);
 
 impl Subscriptions {
     pub(crate) fn new(client: Client) -> Subscriptions {
-        Subscriptions { client, busy: Mutex::default() }
+        Subscriptions { client, busy: Mutex::default(), owed: Mutex::default() }
     }
 
     fn with<T>(&self, act: impl FnOnce(&mut BusyExtensions) -> T) -> T {
@@ -71,7 +78,39 @@ async fn notify_orphans(subscriptions: Arc<Subscriptions>, mut orphans: Orphans)
     }
 }
 
-fn notify_of_change(subscriptions: &Subscriptions, view: &State, tenant: TenantId, id: &str) {
+/// Nothing else would repeat the NOTIFY, and a BLF key would be wrong until its next change.
+fn owe(subscriptions: &Arc<Subscriptions>, view: &State, tenant: TenantId, id: &str) {
+    let mut owed = subscriptions.owed.lock().unwrap_or_else(PoisonError::into_inner);
+    if owed.is_empty() {
+        tokio::spawn(notify_owed(Arc::clone(subscriptions)));
+    }
+    if owed.len() > 2 * view.config().watches.len() {
+        owed.retain(|row| view.config().watches.contains_key(row));
+    }
+    owed.insert((tenant, id.to_owned()));
+}
+
+async fn notify_owed(subscriptions: Arc<Subscriptions>) {
+    let node = &subscriptions.client.node;
+    loop {
+        tokio::time::sleep(ORPHANS_PAUSE).await;
+        while !node.lease.holds() {
+            tokio::time::sleep(LEASE_POLL).await;
+        }
+        let (slice, is_last) = {
+            let mut owed = subscriptions.owed.lock().unwrap_or_else(PoisonError::into_inner);
+            (std::iter::from_fn(|| owed.pop_first()).take(OWED_SLICE).collect::<Vec<_>>(), owed.is_empty())
+        };
+        for (tenant, id) in slice {
+            notify_of_change(&subscriptions, &node.cluster.view(), tenant, &id);
+        }
+        if is_last {
+            return;
+        }
+    }
+}
+
+fn notify_of_change(subscriptions: &Arc<Subscriptions>, view: &State, tenant: TenantId, id: &str) {
     if let Some(subscription) = view.find::<Subscription>(tenant, id) {
         notify(subscriptions, view, tenant, subscription, None, Trigger::Changed);
     }
@@ -96,7 +135,7 @@ pub(crate) fn on_subscribed(
 }
 
 fn notify(
-    subscriptions: &Subscriptions,
+    subscriptions: &Arc<Subscriptions>,
     view: &State,
     tenant: TenantId,
     subscription: &Subscription,
@@ -104,7 +143,9 @@ fn notify(
     trigger: Trigger,
 ) {
     let ctx = subscriptions.client.env.context(view);
-    let Some(lease_epoch) = ctx.lease.epoch.filter(|_| ctx.lease.is_valid) else { return };
+    let Some(lease_epoch) = ctx.lease.epoch.filter(|_| ctx.lease.is_valid) else {
+        return owe(subscriptions, view, tenant, &subscription.id);
+    };
     let request = subscriptions.with(|busy| {
         let mut sent = subscriptions.client.env.sent_notifies();
         let next = sent.next((tenant, subscription), trigger, (ctx.now.cluster, lease_epoch));

@@ -3,7 +3,7 @@
 use crate::support::calendars::Radicale;
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
-use crate::support::timing;
+use crate::support::{SOON, eventually, timing};
 use std::time::{Duration, Instant};
 
 const IDLE: &str = "<state>terminated</state>";
@@ -70,6 +70,31 @@ fn blf_follows_an_extension_and_survives_a_node_failure() {
         Some(481),
         "the subscription has ended"
     );
+}
+
+#[test]
+fn a_node_that_regains_its_lease_sends_the_notify_that_was_due_meanwhile() {
+    let demo = Demo::start();
+    let leader = demo.leader(1).expect("a leader");
+    let slow = leader % 3 + 1;
+    let (a, b, w) = (demo.account(), demo.account(), demo.account());
+    let mut subscriber = Phone::registered(&demo, &w, slow);
+    let (mut ann, mut ben) = (Phone::registered(&demo, &a, leader), Phone::registered(&demo, &b, leader));
+    subscriber.subscribe(&b.number, "dialog");
+    subscriber.await_notify(IDLE);
+
+    // The node follows the Raft log, but its renewals come too late. It is not down, so no other stands in.
+    assert_eq!(demo.fault(slow, &format!("delay n{leader} 2000")), "done");
+    eventually(SOON, "the lease ends", || (demo.get(slow, "/readyz").ok()?.0 == 503).then_some(()));
+    let mut out = ann.call(&b.number);
+    let mut ring = ben.ring_incoming();
+    ben.answer(&mut ring, 200, "OK");
+    ann.expect(&mut out, 200);
+    let position = |node| demo.metric(node, "tandem_state_position");
+    let answered = position(leader);
+    eventually(SOON, "the node sees the answer", || (position(slow) >= answered).then_some(()));
+    assert_eq!(demo.fault(slow, "heal"), "done");
+    subscriber.await_notify(IN_CALL);
 }
 
 #[test]
