@@ -10,8 +10,9 @@ use tokio::net::TcpStream;
 use tokio_rustls::client;
 use tokio_rustls::server::TlsStream;
 
-/// Size of the read buffer.
-const READ_OCTETS: usize = 16_384;
+/// The first and the largest size of the read buffer. It doubles when a read has filled it, so a phone's stays small.
+const READ_OCTETS_MIN: usize = 2_048;
+const READ_OCTETS_MAX: usize = 16_384;
 
 /// A stream of octets over TCP.
 pub trait Stream: AsyncRead + AsyncWrite + Unpin + Send + 'static {
@@ -88,7 +89,7 @@ impl<S: Stream> Duplex for S {
 
     fn halves(&mut self) -> (impl Reader, impl Writer) {
         let (reader, writer) = tokio::io::split(self);
-        (OctetReader { reader, buffer: vec![0; READ_OCTETS] }, writer)
+        (OctetReader { reader, buffer: vec![0; READ_OCTETS_MIN], is_full: false }, writer)
     }
 
     async fn shutdown(&mut self) -> io::Result<()> {
@@ -99,11 +100,16 @@ impl<S: Stream> Duplex for S {
 struct OctetReader<S> {
     reader: ReadHalf<S>,
     buffer: Vec<u8>,
+    is_full: bool,
 }
 
 impl<S: AsyncRead + Send> Reader for OctetReader<S> {
     async fn read(&mut self) -> io::Result<Option<ReadData<'_>>> {
+        if std::mem::take(&mut self.is_full) {
+            self.buffer.resize(READ_OCTETS_MAX.min(2 * self.buffer.len()), 0);
+        }
         let len = self.reader.read(&mut self.buffer).await?;
+        self.is_full = len == self.buffer.len();
         let octets = self.buffer.get(..len).unwrap_or_default();
         Ok((len > 0).then_some(ReadData::Octets(octets)))
     }
@@ -114,6 +120,28 @@ impl<S: AsyncWrite + Send> Writer for WriteHalf<S> {
         match octets.is_empty() {
             true => self.flush().await.map(|()| 0),
             false => AsyncWriteExt::write(self, octets).await,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_buffer_grows_only_with_the_data_and_loses_none() {
+        for (octets, size) in [(700, READ_OCTETS_MIN), (100_000, READ_OCTETS_MAX)] {
+            let (ours, mut theirs) = tokio::io::duplex(octets);
+            let sent: Vec<u8> = (0..=250).cycle().take(octets).collect();
+            theirs.write_all(&sent).await.unwrap();
+            drop(theirs);
+            let (reader, _writer) = tokio::io::split(ours);
+            let mut reader = OctetReader { reader, buffer: vec![0; READ_OCTETS_MIN], is_full: false };
+            let mut received = Vec::new();
+            while let Some(ReadData::Octets(part)) = reader.read().await.unwrap() {
+                received.extend_from_slice(part);
+            }
+            assert_eq!((received, reader.buffer.len()), (sent, size));
         }
     }
 }
