@@ -243,12 +243,14 @@ impl Node {
         }
     }
 
-    /// Waits for Raft's server metrics channel to close, which it does when Raft exits. These metrics change only with
-    /// the vote, leader or membership, so this task does not wake for each entry.
+    /// Waits for Raft's server metrics channel to close, which it does when Raft exits. On a follower they change with
+    /// each append, so this task pauses after a change.
     async fn raft_failed(&self) -> String {
         use openraft::async_runtime::WatchReceiver;
         let mut server = self.raft().server_metrics();
-        while server.changed().await.is_ok() {}
+        while server.changed().await.is_ok() {
+            tokio::time::sleep(Duration::from_millis(250)).await;
+        }
         if self.stopping() || self.has_left_raft() {
             std::future::pending::<()>().await;
         }
