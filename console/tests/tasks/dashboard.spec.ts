@@ -74,7 +74,7 @@ test("the dashboard shows a call's revenue and margin, and an alert leads to its
 test("an alert of an unknown kind is listed, and a failing integration leads to its page", async ({ page, logIn }) => {
   const items = [
     { kind: "fan_stopped", subject: "n1", message: "Run `tandem doctor`.", runbook: "fans" },
-    { kind: "integration_failing", tenant: "acme", subject: "crm", message: "The webhook crm fails: timeout" },
+    { kind: "integration_failing", tenant: "acme", resource: "webhook", subject: "crm", message: "It fails." },
   ].map((alert) => ({ severity: "warning", ...alert }));
   await page.route("**/v1/alerts*", (route) => route.fulfill({ json: { items } }));
   await logIn("operator", { path: "/alerts" });
