@@ -82,6 +82,7 @@ SCENARIOS = [
     changes.undo_and_view,
     migration.cut_over,
     moves.cancelled_move,
+    line_tests.trunk,
     nodes.event_streams,
     nodes.websocket,
     nodes.absent_targets,

@@ -1,6 +1,7 @@
-"""The scenario for line tests."""
+"""The scenarios for line tests and trunk tests."""
 
 from client import Api
+from resources import TENANT
 
 
 def link(api: Api) -> None:
@@ -17,3 +18,9 @@ def link(api: Api) -> None:
     assert api.call("get_line_tests_id", created["id"])["runs"][0]["id"] == session["run"]
     assert api.items("get_line_tests")[0]["id"] == created["id"]
     api.call("delete_line_tests_id", created["id"])
+
+
+def trunk(api: Api) -> None:
+    name, did = api.items("get_trunks")[0]["name"], api.items("get_tenants_tenant_numbers", TENANT)[0]["number"]
+    begun = api.call("post_trunks_key_tests", name, body={"did": did, "quick": True})
+    assert [test["id"] for test in api.items("get_trunks_key_tests", name)] == [begun["id"]]

@@ -82,6 +82,8 @@ def survival(api: Api) -> None:
 def maintenance(api: Api) -> None:
     assert api.call("post_cluster_backup", body=api.example("Backup")).payload.read()
     api.call("post_cluster_salvage", body={"cdrs": []})
+    api.call("post_cluster_salvage_files", body=b"a file that nothing refers to")
+    assert not api.call("post_cluster_drill_end").get("restore"), "the demo is no restored copy"
     api.call("post_cluster_invite", body=api.example("Invitation", "node"))
     api.call("post_cluster_nodes_node_promote", "n3")
     api.call("post_cluster_nodes_node_drain", "n3", reason="kernel upgrade")
