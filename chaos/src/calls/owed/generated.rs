@@ -143,7 +143,8 @@ fn the_features_of_queues_and_mobiles_connect_their_callers() {
         for _ in 0..10 {
             seeker(office).into_iter().for_each(|step| office.take(&step));
         }
-        if seeker(office).is_some() {
+        // A conference that was transferred to the queue waits there without a phone that could hang up.
+        if seeker(office).is_some() || office.simulation.waiting_callers(122) > 0 {
             return Ok(false);
         }
         let is_free = |party: &Party| {

@@ -142,6 +142,10 @@ impl Simulation {
         self.state.queues.queue_stats_since(&self.state.common, tenant, &format!("n{queue}"), 86_400_000)
     }
 
+    pub fn waiting_callers(&self, queue: Number) -> u32 {
+        self.state.queues.waiting_before(self.tenant_id(tenant_of(queue)), &format!("n{queue}"), None)
+    }
+
     /// A row of a tenant's queue report for all time.
     pub fn queue_report(&self, tenant: Tenant, by: QueuesBy, key: &str) -> QueueReportRow {
         let (tenant, queues, now) = (self.tenant_id(tenant), &self.state.queues, self.state.time);
