@@ -176,7 +176,8 @@ impl Loader<'_, '_> {
         fields.shift_remove("staged");
         fields.insert("trunks".to_owned(), trunks.into());
         if !fields.contains_key("account") && !existing.get("account").is_some_and(Value::is_object) {
-            let how = "so its calls over the provider's trunks are free; give it one, or --rate-deck";
+            let how =
+                "so its calls over the provider's trunks are free; give it one, or a rate deck (--rate-deck)";
             self.loaded.warnings.push(format!("{}: it has no `account`, {how}", listed.name));
         }
         let prints = former.get("fingerprints").and_then(|all| serde_json::from_value(all.clone()).ok());
