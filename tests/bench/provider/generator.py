@@ -10,7 +10,7 @@ import threading
 from dataclasses import dataclass
 from typing import Any, Self
 
-from network import CALLS, NODES, TLS_SOURCES, service_address
+from network import CALLS, NODES, TLS_SOURCES
 from nodes import Cluster
 from tenants import PASSWORD
 
@@ -29,6 +29,8 @@ class Load:
     tls_phones: int
     calls: int
     call_s: int
+    # First REGISTERs and SUBSCRIBEs per second.
+    ramp_rate: int = 1000
 
     def phones_per_connection(self) -> int:
         """One, unless the open-files limit is too low for the generator, or for the node that inherits n1's phones."""
@@ -45,7 +47,8 @@ class Phones:
     """The load generator. It ends its calls and exits when its input closes, also if this process dies."""
 
     def __init__(self, cluster: Cluster, load: Load) -> None:
-        flags = [f"--local={CALLS}", *(f"--target={service_address(node)}:5060" for node in NODES), "--wait", "--paid"]
+        flags = [f"--local={CALLS}", f"--rate={load.ramp_rate}", "--wait", "--paid"]
+        flags += [f"--target={cluster.sip_address(node)}:5060" for node in NODES]
         flags += [f"--tenants={load.tenants}", f"--phones={load.phones}", f"--subscriptions={load.subscriptions}"]
         flags += [f"--calls={load.calls}", f"--hold={load.call_s}", f"--tls-phones={load.tls_phones}"]
         flags += [f"--tls-ca={cluster.certificate}", f"--phones-per-connection={load.phones_per_connection()}"]

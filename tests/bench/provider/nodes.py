@@ -11,14 +11,19 @@ from contextlib import contextmanager, suppress
 from datetime import UTC, datetime, timedelta
 from http.client import HTTPResponse
 from pathlib import Path
-from typing import Any
+from typing import Any, Protocol
 
-from network import FAR_NODE, NODES, SITES, Network, fixed_address, service_address
+from network import FAR_NODE, NODES, SITES, fixed_address, service_address
 from tenants import PROVIDER, tenant
 
 TENANTS_PER_REQUEST = 250
 START_S_MAX = 90
 STOP_S_MAX = 5
+
+
+class Network(Protocol):
+    def inside(self, node: int, /) -> list[str]:
+        """The start of a command that runs in a node's network namespace."""
 
 
 def config(node: int) -> str:
@@ -57,17 +62,22 @@ class Cluster:
         self.token = ""
         self.watchdogs: list[subprocess.Popen[bytes]] = []
 
+    def config(self, node: int) -> str:
+        return config(node)
+
+    def sip_address(self, node: int) -> str:
+        return service_address(node)
+
     def start(self) -> None:
         for node in NODES:
             (self.folder / f"n{node}").mkdir()
-            (self.folder / f"n{node}" / "tandem.toml").write_text(config(node))
+            (self.folder / f"n{node}" / "tandem.toml").write_text(self.config(node))
         self.token = json.loads(self.cli(1, "cluster", "init", "-o", "json"))["admin_token"]
         self.start_node(1)
         for node in NODES[1:]:
             self.join(node)
             self.start_node(node)
         self.retry(self.is_ready)
-        self.api(1, "/v1/config", PROVIDER)
 
     def command(self, node: int, *arguments: str) -> list[str]:
         file = self.folder / f"n{node}" / "tandem.toml"
@@ -97,7 +107,7 @@ class Cluster:
         return all(member["raft"] in ("leader", "follower") and member["addresses"] for member in members)
 
     def retry(self, step: Callable[[], Any]) -> Any:
-        """Repeats a step of the start until it has a result."""
+        """Repeats a step until it has a result."""
         limit, problem = time.monotonic() + START_S_MAX, "not ready"
         while time.monotonic() < limit and all(watchdog.poll() is None for watchdog in self.watchdogs):
             try:
@@ -106,10 +116,10 @@ class Cluster:
             except OSError as error:
                 problem = str(error)
             time.sleep(0.2)
-        raise SystemExit(f"the cluster did not start ({problem}); see {self.folder}/n*/tandem.log")
+        raise OSError(f"the cluster is not ready ({problem}); see {self.folder}/n*/tandem.log")
 
-    def stop(self) -> None:
-        limit = time.monotonic() + STOP_S_MAX
+    def stop(self, patience_s: float = STOP_S_MAX) -> None:
+        limit = time.monotonic() + patience_s
         for watchdog in self.watchdogs:
             watchdog.terminate()
         for watchdog in self.watchdogs:
@@ -147,6 +157,7 @@ class Cluster:
         return int((self.folder / f"n{node}" / "tandem.pid").read_text())
 
     def add_tenants(self, count: int, phones: int) -> None:
+        self.api(1, "/v1/config", PROVIDER)
         for first in range(0, count, TENANTS_PER_REQUEST):
             batch = range(first, min(first + TENANTS_PER_REQUEST, count))
             self.api(1, "/v1/config", {"tenants": [tenant(nth, phones) for nth in batch]})

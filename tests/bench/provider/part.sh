@@ -1,9 +1,10 @@
-# shellcheck shell=bash disable=SC2154  # tests/bench/run.sh sources this file, and sets $bin, $work and $rounds.
+# shellcheck shell=bash disable=SC2154  # tests/bench/run.sh sources this file, and sets $bin and $work.
 # The part `provider` of `make bench`: runs tests/bench/provider/run.py, and turns its result into the rows of a table.
 
 bench_provider() {
     local tenants=${BENCH_TENANTS:-10000} result name value
-    local calls=${BENCH_CALLS:-$((tenants / 10))} minutes=${BENCH_MINUTES:-$((rounds == 1 ? 10 : 120))}
+    local calls=${BENCH_CALLS:-$((tenants / 10))} minutes=${BENCH_MINUTES:-120}
+    [ -z "${BENCH_QUICK:-}" ] || minutes=${BENCH_MINUTES:-10}
     start provider.log python3 -B tests/bench/provider/run.py "$bin" "$work/provider" \
         --tenants "$tenants" --calls "$calls" --minutes "$minutes"
     say "a provider of $tenants tenants, for $minutes minutes; see $work/provider.log"

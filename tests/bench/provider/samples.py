@@ -12,21 +12,24 @@ from nodes import Cluster
 
 @dataclass(frozen=True)
 class Sample:
-    """One process at one time. The memory is its anonymous RSS, which leaves out the pages of the program file."""
+    """One process at one time. `memory_mb` is its anonymous RSS, which leaves out the pages of the program file."""
 
     at: float
     memory_mb: float
+    rss_mb: float
+    huge_pages_mb: float
     descriptors: int
     cpu_s: float
 
 
 def sample(pid: int) -> Sample:
     proc = Path(f"/proc/{pid}")
-    status = dict(line.split(":", 1) for line in (proc / "status").read_text().splitlines())
+    sizes = [line.split() for line in (proc / "smaps_rollup").read_text().splitlines()[1:]]
+    mb = {name: int(kilobytes) * 1024 / 1e6 for name, kilobytes, _ in sizes}
     user, system = (proc / "stat").read_text().rpartition(")")[2].split()[11:13]
     cpu_s = (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
-    memory_mb = int(status["RssAnon"].split()[0]) * 1024 / 1e6
-    return Sample(time.time(), memory_mb, len(list((proc / "fd").iterdir())), cpu_s)
+    descriptors = len(list((proc / "fd").iterdir()))
+    return Sample(time.time(), mb["Anonymous:"], mb["Rss:"], mb["AnonHugePages:"], descriptors, cpu_s)
 
 
 class Sampler:
