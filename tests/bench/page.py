@@ -10,6 +10,7 @@ from pathlib import Path
 
 BEGIN, END = "<!-- make bench: begin -->\n", "<!-- make bench: end -->\n"
 ROW = re.compile(r"\{([\w/]+)\}")
+CELL = re.compile(r"(?<=\|)[^|\n]+(?=\|)")
 
 
 def median(values: list[str]) -> str:
@@ -36,6 +37,16 @@ def parts(text: str) -> dict[str, str]:
     return {heading: body.strip() for heading, body in zip(pieces[1::2], pieces[2::2], strict=True)}
 
 
+def filled(template: str, figures: dict[str, str]) -> str:
+    """A missing figure becomes a dash, and so does a cell of a table that has none of its figures."""
+
+    def cell(match: re.Match[str]) -> str:
+        rows = ROW.findall(match[0])
+        return " - " if rows and figures.keys().isdisjoint(rows) else match[0]
+
+    return ROW.sub(lambda row: figures.get(row[1], "-"), CELL.sub(cell, template))
+
+
 def main(rows: Path, page: Path, label: str) -> None:
     figures = medians(rows)
     head, _, rest = page.read_text().partition(BEGIN)
@@ -45,7 +56,7 @@ def main(rows: Path, page: Path, label: str) -> None:
     texts, templates = parts(results), parts(Path(__file__).with_name("tables.md").read_text())
     for heading, template in templates.items():
         if any(row in figures and not row.startswith("size/") for row in ROW.findall(template)):
-            texts[heading] = ROW.sub(lambda row: figures.get(row[1], "-"), template) + f"\n\n*{label}*"
+            texts[heading] = filled(template, figures) + f"\n\n*{label}*"
             print(f"{heading}\n\n{texts[heading]}\n")
     results = "".join(f"{heading}\n\n{texts[heading]}\n\n" for heading in templates if heading in texts)
     page.write_text(f"{head}{BEGIN}\n{results}{END}{tail}")
