@@ -85,11 +85,13 @@ fuzz: ## fuzz the SIP, SDP, RTCP, UDPTL, SMPP, vCard and XLSX parsers (FUZZ_SECO
 	@tests/tools/fuzz.sh
 	@tests/fuzz/run
 
-bench: build ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
+bench: $(if $(BENCH_BIN),,build) ## benchmarks beside Kamailio, Asterisk and others, into docs/internals/benchmarks.md
 	@tests/tools/bench.sh
 	@tests/tools/browser.sh
+ifndef BENCH_BIN
 	$(CARGO) build --release -p tandem -p tandem-test-phones -p tandem-chaos-process -p tandem-bench --features tandem-bench/bench \
 		--bin tandem-phones --bin tandem-chaos --bin tandem-bench
+endif
 	@tests/bench/run.sh
 
 docs: ## the manual as a searchable site, into target/docs

@@ -1,17 +1,13 @@
 #!/usr/bin/env bash
-# Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
-# docs/internals/benchmarks.md.
-#
-#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register idle calls ladder sustained tenants relay browser media streams commits failover takeover detection binary avalanche storage scrub lists reports queues import"  a part
-#
-#   BENCH_BIN=DIR  programs other than those in target/release
+# Tandem beside Kamailio, rtpengine, Asterisk and etcd, in one run on this machine: medians of three, as a table and in
+# docs/internals/benchmarks.md. That page lists the variables, such as BENCH_ONLY, BENCH_ROUNDS and BENCH_BIN.
 #
 #   BENCH_ONLY=age  runs only when named. It keeps its histories in target/bench-age. BENCH_TENANTS (1000) sizes it
 #   BENCH_ONLY=provider  runs only when named, and needs root for its network namespaces. BENCH_TENANTS (10000),
 #                        BENCH_CALLS (a tenth of that) and BENCH_MINUTES (120) size it
 #
-# All other parts run on 127.0.0.x: Kamailio and rtpengine .20, etcd .31 to .33, phones .41; Tandem's nodes on
-# 127.0.40.1 to .3.
+# The parts of lab/ and gaps.sh have network namespaces too. Those of this file run on 127.0.0.x: Kamailio .20, etcd .31
+# to .33, phones .41; Tandem's nodes on 127.0.40.1 to .3.
 # Only processes started here are ended.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 2
@@ -19,11 +15,13 @@ export PATH=$PATH:/usr/sbin:/sbin
 target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=${BENCH_BIN:-$target/release}
 phones=$bin/tandem-phones
-only=${BENCH_ONLY:-register idle calls ladder sustained tenants relay browser media streams commits failover takeover detection binary avalanche storage scrub lists reports queues import}
+only=${BENCH_ONLY:-register idle calls ladder sustained tenants relay browser media streams commits failover takeover
+    detection binary wakeups population backup avalanche storage scrub lists reports queues import}
 rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
 if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
+rounds=${BENCH_ROUNDS:-$rounds} kills=${BENCH_KILLS:-$kills} window_s=${BENCH_WINDOW:-4}
 
-for program in "$phones" "$bin/tandem" kamailio rtpengine etcd jq node; do
+for program in "$phones" "$bin/tandem" jq; do
     command -v "$program" >/dev/null || { echo "bench: no $program; run make bench" >&2; exit 1; }
 done
 work=$(mktemp -d "$target/bench.XXXXXX") || exit 2
@@ -75,7 +73,7 @@ limited() { take "$1" "$2" 'if .generator.bottleneck then "yes" else "no" end'; 
 
 kamailio_up() { # kamailio_up [define]: sets $kamailio
     local define=${1:-PLAIN}
-    sed "s,@LISTEN@,udp:127.0.0.20:5060,; s,@REALM@,$domain,g; s,@PASSWORD@,$PHONES_PASSWORD,; s,@RTPENGINE@,udp:127.0.0.20:2223," \
+    sed "s,@LISTEN@,udp:127.0.0.20:5060,; s,@REALM@,$domain,g; s,@PASSWORD@,$PHONES_PASSWORD," \
         tests/bench/kamailio.cfg >"$work/kamailio.cfg"
     start kamailio.log kamailio -f "$work/kamailio.cfg" -A "$define" -DD -E -m 512 -M 16 -Y "$work" -P "$work/kamailio.pid"
     kamailio=$pid
@@ -86,13 +84,6 @@ kamailio_up() { # kamailio_up [define]: sets $kamailio
     done
     say "Kamailio doesn't answer: $(cat "$work/kamailio.log")"
     exit 1
-}
-
-rtpengine_up() {
-    start rtpengine.log rtpengine --table=-1 --interface=127.0.0.20 --listen-ng=127.0.0.20:2223 \
-        --port-min=20000 --port-max=29999 --num-threads=2 --foreground --log-stderr --log-level=3
-    rtpengine=$pid
-    sleep 1
 }
 
 tandem_up() { # tandem_up [PHONES MORE]: sets $tandem and the nodes' pids $n1 $n2 $n3
@@ -194,31 +185,6 @@ bench_idle() {
     stop "$tandem"
 }
 
-bench_calls() {
-    local common=(--local 127.0.0.41:5099 --domain $domain --first 1000 --count 500 --calls "$calls" --rate 50 --hold 1) one
-    kamailio_up
-    for round in $(seq "$rounds"); do
-        say "calls, Kamailio, round $round"
-        one=$("$phones" calls "${common[@]}" --target 127.0.0.20:5060 --pid "$kamailio")
-        sound Kamailio "$one"
-        take "$one" calls/kamailio .peer_cpu_s_per_1000
-        take "$one" calls/p99/kamailio .setup_ms.p99
-    done
-    stop "$kamailio"
-    tandem_up
-    for round in $(seq "$rounds"); do
-        say "calls, Tandem, round $round"
-        one=$("$phones" calls "${common[@]}" --target 127.0.40.1:5060 --pid "$n1")
-        sound Tandem "$one"
-        take "$one" calls/one/tandem .peer_cpu_s_per_1000
-        take "$one" calls/p99/tandem .setup_ms.p99
-        one=$("$phones" calls "${common[@]}" --target 127.0.40.1:5060 --callee-target 127.0.40.2:5060 --pid "$n1" --pid "$n2" --pid "$n3")
-        sound Tandem "$one"
-        take "$one" calls/cluster/tandem .peer_cpu_s_per_1000
-    done
-    stop "$tandem"
-}
-
 # register_callees TARGET: the phones obey Retry-After. One that is missing would count as failed calls at every rate.
 register_callees() {
     local one
@@ -226,41 +192,10 @@ register_callees() {
     jq -e '.registered == 3000 and .failed == 0' <<<"$one" >/dev/null || { say "not all callees are registered: $one"; exit 1; }
 }
 
-rates="200 400 600 800 1200 1600 2400 3200 4800"
 # offer RATE ARGUMENT...: half-second calls for $step_s seconds, between phones that are registered already.
 offer() {
     "$phones" calls --local 127.0.0.41:5099 --domain $domain --first 1000 --count 3000 --no-register --hold 0.5 \
         --rate "$1" --calls $(($1 * step_s)) "${@:2}"
-}
-
-climb() { # climb WHO TARGET PID: each rate in turn, up to four times the highest without failures
-    local rate one clean=0
-    register_callees "$2"
-    for rate in $rates; do
-        [ "$clean" = 0 ] || [ "$rate" -le $((4 * clean)) ] || break
-        say "$1, $rate calls per second"
-        one=$(offer "$rate" --target "$2" --pid "$3")
-        echo "$one" >>"$work/ladder.$1"
-        take "$one" "ladder/$rate/carried/$1" ".ok / ([.window_s - 0.5, $step_s] | max)"
-        take "$one" "ladder/$rate/failed/$1" '.failed / .calls * 100'
-        take "$one" "ladder/$rate/p99/$1" .setup_ms.p99
-        limited "$one" "ladder/$rate/limited/$1"
-        take "$one" "ladder/$rate/cpu/$1" .peer_cpu_s_per_1000
-        ! jq -e '.failed == 0' <<<"$one" >/dev/null || clean=$rate
-        sleep 5
-    done
-}
-
-# The highest call rate without failures, and what is carried above it.
-bench_ladder() {
-    for _ in $(seq "$rounds"); do
-        kamailio_up
-        climb kamailio 127.0.0.20:5060 "$kamailio"
-        stop "$kamailio"
-        tandem_up
-        climb tandem 127.0.40.1:5060 "$n1"
-        stop "$tandem"
-    done
 }
 
 sustain() { # sustain WHO TARGET PID
@@ -344,31 +279,6 @@ relay() { # relay WHO COUNT TARGET PIDS...: one plateau
     limited "$one" "limited/$count/$who"
     take "$one" "memory/$count/$who" .peer_rss_kb_per_call
     note "back/$count/$who" "$(jq '(.peer_rss_kb_after - .peer_rss_kb_before)' <<<"$one")"
-}
-
-bench_relay() {
-    local round
-    for round in $(seq "$rounds"); do
-        # Memory grows from a fresh start, so each round starts the programs anew.
-        say "relay, no relay at all, round $round"
-        kamailio_up
-        relay direct 400 127.0.0.20:5060 --pid "$kamailio"
-        stop "$kamailio"
-        rtpengine_up
-        kamailio_up WITH_RTPENGINE
-        for count in 100 400; do
-            say "relay of $count calls, Kamailio and rtpengine, round $round"
-            relay kamailio $count 127.0.0.20:5060 --pid "$kamailio" --pid "$rtpengine"
-        done
-        stop "$kamailio"
-        stop "$rtpengine"
-        tandem_up
-        for count in 100 400; do
-            say "relay of $count calls, Tandem, round $round"
-            relay tandem $count 127.0.40.1:5060 --pid "$n1"
-        done
-        stop "$tandem"
-    done
 }
 
 # What a leg of a browser costs beside that of a plain phone; then Chromium itself, and what somebody notices who talks there.
@@ -690,18 +600,29 @@ bench_import() {
 }
 
 . tests/bench/gaps.sh
+. tests/bench/lab/part.sh
 . tests/bench/provider/part.sh
 
 began=$(date +%s)
-page=docs/internals/benchmarks.md
+page=${BENCH_PAGE:-docs/internals/benchmarks.md}
+[ -e "$page" ] || cp docs/internals/benchmarks.md "$page"
 cpu=$(sed -n 's/^model name\s*: //p' /proc/cpuinfo | head -1)
 label="$("$bin/tandem" --version | cut -d' ' -f2-), $(grep -oE 'Xeon|EPYC' <<<"$cpu" || echo "$cpu")${BENCH_QUICK:+, short run}"
-printf 'size/%s\t%s\n' registers "$registers" idle $((5 * town)) calls "$calls" step "$step_s" hold "$hold" kills "$kills" \
+label+="${BENCH_ROUNDS:+, BENCH_ROUNDS=$rounds}${BENCH_SCALE:+, BENCH_SCALE=$BENCH_SCALE}"
+printf 'size/%s\t%s\n' registers "$registers" idle $((5 * town)) window "$window_s" kills "$kills" \
     town "$town" commands "$commands" tenants "${BENCH_TENANTS:-1000}" >>"$rows"
 # The page follows each part, so that an interrupted run keeps the finished ones.
 for part in $only; do
-    "bench_$part"
+    declare -F "bench_$part" >/dev/null || { say "there is no part $part"; exit 2; }
+done
+failed=
+for part in $only; do
+    part_began=$SECONDS
+    # In a subshell, so that a part that gives up ends only its own processes, and the next one runs.
+    (trap ending EXIT; trap 'exit 130' INT TERM; "bench_$part"; exit 0) || failed+=" $part"
+    say "$part took $((SECONDS - part_began)) s"
     tests/bench/page.py "$rows" "$page" "$label" >"$work/table" || exit 1
 done
 cat "$work/table"
 say "done in $(($(date +%s) - began)) s; $page has the tables; all figures are in $rows, beside the logs"
+[ -z "$failed" ] || { say "these parts failed, or lack figures:$failed"; exit 1; }
