@@ -154,6 +154,7 @@ pub struct Call {
     monitoring: Option<Monitoring>,
     diagnosis: Diagnosis,
     checkpoint_state: CheckpointState,
+    early_answer: failover::early_answer::EarlyAnswer,
     node_handover: NodeHandover,
     channel_release: ChannelRelease,
     commit_gate: CommitGate,

@@ -2,6 +2,7 @@
 
 pub(super) mod checkpoint;
 pub(super) mod commit_gate;
+pub(super) mod early_answer;
 pub(super) mod handover;
 pub(super) mod invites;
 pub(super) mod late_hangup;

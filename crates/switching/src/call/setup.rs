@@ -284,6 +284,7 @@ impl Call {
             streams: Default::default(),
             diagnosis: Default::default(),
             checkpoint_state: Default::default(),
+            early_answer: Default::default(),
             node_handover: Default::default(),
             channel_release: Default::default(),
             commit_gate: Default::default(),

@@ -4,7 +4,7 @@
 use tandem_state::{CallChange, CallEvent, CallPhase, Command, Refusal, Reply};
 
 use crate::call::legs::{Due, Legs};
-use crate::call::{Call, Effect, Phase, Proposal};
+use crate::call::{Call, Creation, Effect, Phase, Proposal};
 use crate::machine::Now;
 
 /// Whether a background checkpoint, one that no SIP message waits for, is in flight.
@@ -84,8 +84,8 @@ impl Call {
                 self.on_checkpoint_done();
             }
             Proposal::Answer => {
-                self.on_answer_outcome(now, outcome);
-                self.resume_deferred_offer(now);
+                let next = self.early_answer.on_outcome(outcome, self.legs.creation == Creation::Pending);
+                self.go_on_with_answer(now, next);
             }
             Proposal::Exchange => self.offers.on_outcome(&mut self.legs, now),
             Proposal::Move => self.on_move_outcome(now, outcome),

@@ -5,6 +5,7 @@ use tandem_sip::sdp::own::Preference;
 use tandem_state::{CallEvent, Cause, ClusterTime, LegId, Quality, Refusal, Reply};
 
 use crate::call::attempts::Attempts;
+use crate::call::failover::early_answer::Next;
 use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::leg::{AckTimer, Feature, Leg, Stage};
 use crate::call::legs::{Due, Legs};
@@ -249,11 +250,39 @@ impl Call {
         }
         self.legs.update_hold();
         self.set_media();
-        if self.legs.creation == Creation::Created && self.checkpoint_state == CheckpointState::Idle {
-            self.propose_answer();
+        match self.legs.creation {
+            _ if self.checkpoint_state != CheckpointState::Idle => {}
+            Creation::Created => self.propose_answer(),
+            Creation::Pending if self.may_answer_early() => {
+                self.early_answer.note_proposed();
+                self.propose_answer();
+            }
+            Creation::Pending | Creation::Missing => {}
         }
         self.emergency.on_answered(&self.legs, now);
         self.on_emergency_timer(now);
+    }
+
+    /// A creation with a reservation or a trunk may be proposed again, and that of an emergency call may never commit.
+    fn may_answer_early(&self) -> bool {
+        let is_free = |attempt: &tandem_state::Attempt| attempt.charge.is_none();
+        self.legs.caller.dialog.is_invited()
+            && !self.legs.info.is_emergency
+            && !self.dialling.is_originating()
+            && !self.legs.callees.iter().any(Leg::is_trunk)
+            && !self.attempts.is_charged()
+            && self.attempts.all().all(is_free)
+    }
+
+    pub(in crate::call) fn go_on_with_answer(&mut self, now: Now, next: Next) {
+        match next {
+            Next::Propose if matches!(self.legs.phase, Phase::Answering { .. }) => self.propose_answer(),
+            Next::Propose | Next::Wait => {}
+            Next::Handle(outcome) => {
+                self.on_answer_outcome(now, outcome);
+                self.resume_deferred_offer(now);
+            }
+        }
     }
 
     /// Proposes the answer's checkpoint. The caller's 200 is sent after the commit.

@@ -498,7 +498,11 @@ impl Call {
         match outcome {
             Some(Ok(_)) => match self.legs.phase {
                 Phase::AnsweringLocally { is_proposed: true } => self.on_answer_outcome(now, outcome),
-                Phase::AnsweringLocally { .. } | Phase::Answering { .. } => self.propose_answer(),
+                Phase::AnsweringLocally { .. } => self.propose_answer(),
+                Phase::Answering { .. } => {
+                    let next = self.early_answer.on_created();
+                    self.go_on_with_answer(now, next);
+                }
                 Phase::Bridged { .. } => self.checkpoint(Some(CallEvent::Answered)),
                 _ => {
                     self.enter_originated_flow(now);
