@@ -8,8 +8,10 @@ use tokio::time::Instant;
 
 /// How long background proposals wait for others to share a group with.
 const LINGER: Duration = Duration::from_millis(30);
-/// The time between a busy node's groups.
-const BUSY_INTERVAL: Duration = Duration::from_millis(8);
+/// The time between a busy node's groups of calls. A free call's creation waits as long for an immediate answer.
+const CALL_INTERVAL: Duration = Duration::from_millis(5);
+/// The time between a busy node's groups of bindings and subscriptions.
+const PHONE_INTERVAL: Duration = Duration::from_millis(20);
 /// A node is busy after this many proposals in one [`WINDOW`], which is about 100 calls per second.
 const BUSY_PROPOSALS: usize = 30;
 const WINDOW: Duration = Duration::from_millis(100);
@@ -19,6 +21,10 @@ const WINDOW: Duration = Duration::from_millis(100);
 pub(crate) enum Urgency {
     /// Nothing waits for it.
     Background,
+    /// It creates a call whose phones ring meanwhile. The wait is short, because the call would be lost with its node.
+    Ringing,
+    /// A REGISTER or a SUBSCRIBE waits for it.
+    Phone,
     /// A call waits for it. Calls arrive independently, so a short delay does not lower their rate.
     Call,
     /// Its sender may have the next command ready, as a script does.
@@ -29,7 +35,9 @@ impl Urgency {
     pub(crate) fn of(command: &Command) -> Urgency {
         match command.call() {
             _ if !command.is_awaited() => Urgency::Background,
+            Some(_) if command.rings_meanwhile() => Urgency::Ringing,
             Some(_) => Urgency::Call,
+            None if command.is_for_phone() => Urgency::Phone,
             None => Urgency::Immediate,
         }
     }
@@ -62,8 +70,10 @@ impl Pacing {
     pub(crate) fn due(&self, started: Instant, urgency: Urgency) -> Instant {
         match urgency {
             Urgency::Background => started + LINGER,
-            Urgency::Call if self.is_busy => started.max(self.last_sent + BUSY_INTERVAL),
-            Urgency::Call | Urgency::Immediate => started,
+            Urgency::Ringing => started + CALL_INTERVAL,
+            Urgency::Call if self.is_busy => started.max(self.last_sent + CALL_INTERVAL),
+            Urgency::Phone if self.is_busy => started.max(self.last_sent + PHONE_INTERVAL),
+            Urgency::Call | Urgency::Phone | Urgency::Immediate => started,
         }
     }
 }
@@ -73,18 +83,18 @@ mod tests {
     use super::*;
 
     /// The waits of each urgency, in milliseconds, right after one second with this many proposals.
-    fn waits_after(per_second: u32) -> [u128; 3] {
+    fn waits_after(per_second: u32) -> [u128; 5] {
         let began = Instant::now();
         let mut pacing = Pacing::new(began);
         (1..=per_second).for_each(|nth| pacing.on_sent(began + Duration::from_secs(1) * nth / per_second, 1));
         let now = began + Duration::from_secs(1);
-        [Urgency::Background, Urgency::Call, Urgency::Immediate]
+        [Urgency::Background, Urgency::Ringing, Urgency::Phone, Urgency::Call, Urgency::Immediate]
             .map(|urgency| pacing.due(now, urgency).duration_since(now).as_millis())
     }
 
     #[test]
-    fn calls_wait_for_each_other_only_on_a_busy_node() {
-        assert_eq!(waits_after(200), [30, 0, 0]);
-        assert_eq!(waits_after(400), [30, BUSY_INTERVAL.as_millis(), 0]);
+    fn calls_and_phones_wait_for_each_other_only_on_a_busy_node() {
+        assert_eq!(waits_after(200), [30, 5, 0, 0, 0]);
+        assert_eq!(waits_after(400), [30, 5, 20, 5, 0]);
     }
 }

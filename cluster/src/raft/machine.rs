@@ -274,7 +274,8 @@ impl RaftSnapshotBuilder<Types> for Builder {
 fn may_be_slow(batch: &Batch) -> bool {
     let is_short = |command: &Command| {
         command.is_for_calls()
-            || matches!(command, Command::Bind { .. } | Command::Unbind { .. } | Command::Renew { .. })
+            || command.is_for_phone()
+            || matches!(command, Command::Unbind { .. } | Command::Renew { .. })
     };
     !batch.proposals.iter().all(|proposal| is_short(&proposal.command))
         && Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread

@@ -1,7 +1,7 @@
 //! The properties of a command that the Raft log and the API read before it is applied.
 
 use super::{Command, IntegrationAction};
-use crate::calls::{CallChange, CallEvent, NewCall};
+use crate::calls::{CallChange, CallEvent, LegDirection, NewCall};
 use crate::config::{AnyResource, ConfigChange, Object};
 use crate::ids::{CallId, FileHash};
 use crate::registrations::UnbindReason;
@@ -13,6 +13,25 @@ impl Command {
             Command::Configure { changes } => changes,
             Command::ConfigureIf(conditional) => &conditional.changes,
             _ => &[],
+        }
+    }
+
+    /// Whether it creates a call whose phones ring before the outcome is known. A charge or a trunk needs the outcome.
+    pub fn rings_meanwhile(&self) -> bool {
+        let Command::CreateCall { call: NewCall { change, .. }, .. } = self else { return false };
+        let mut callees = change.legs.iter().filter(|leg| leg.direction == LegDirection::Out).peekable();
+        callees.peek().is_some()
+            && callees.all(|leg| leg.trunk.is_empty())
+            && change.attempts.iter().all(|attempt| attempt.charge.is_none())
+    }
+
+    /// Whether it stores a phone's binding or subscription.
+    pub fn is_for_phone(&self) -> bool {
+        match self {
+            Command::Configure { changes } => {
+                matches!(changes[..], [ConfigChange::Put { resource: AnyResource::Subscription(_), .. }])
+            }
+            _ => matches!(self, Command::Bind { .. }),
         }
     }
 
