@@ -399,6 +399,8 @@ fn raft_config(cluster_name: String, node: u64, timing: Timing) -> Config {
         cluster_name,
         heartbeat_interval: ms(timing.heartbeat),
         election_timeout_min: ms(timing.election_min),
+        // An append also serves as a heartbeat.
+        heartbeat_min_interval: Some(ms(timing.heartbeat / 2)),
         election_timeout_max: ms(timing.election_max),
         // Installing a snapshot may have to fetch archive records first.
         install_snapshot_timeout: 600_000,
