@@ -3,8 +3,6 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use openraft::EntryPayload;
-use tandem_state::Proposal;
 use tandem_storage::segment::Location;
 
 use super::log_files::LogFiles;
@@ -46,16 +44,9 @@ const CACHE_BYTES: u64 = 8 * 1024 * 1024;
 const CACHE_ENTRIES: u64 = 4_096;
 
 impl Slot {
-    /// The approximate memory that evicting the entry would free; 0 until it is on disk. Each proposal takes the size
-    /// of the largest command, and its heap data about as much as on disk.
+    /// The approximate memory that evicting the entry would free; 0 until it is on disk.
     fn cached_bytes(&self) -> u64 {
-        let (Some(entry), Some(location)) = (&self.entry, self.location) else { return 0 };
-        let proposals = match &entry.payload {
-            EntryPayload::Normal(batch) => batch.batch().map_or(0, |batch| batch.proposals.len()),
-            EntryPayload::Blank | EntryPayload::Membership(_) => 0,
-        };
-        let inline_bytes = proposals.saturating_mul(size_of::<Proposal>());
-        location.size.saturating_add(u64::try_from(inline_bytes).unwrap_or(u64::MAX))
+        self.location.filter(|_| self.entry.is_some()).map_or(0, |location| location.size)
     }
 }
 
@@ -175,8 +166,10 @@ impl LogIndex {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use openraft::EntryPayload;
     use tandem_state::{
         Batch, ClusterTime, Command, DiskProgress, Incarnation, NodeEpoch, NodeId, Origin, Principal,
+        Proposal,
     };
 
     fn log_id(index: u64) -> LogId {
@@ -211,9 +204,9 @@ mod tests {
     }
 
     #[test]
-    fn the_cache_is_bounded_by_memory_size_not_disk_size() {
-        let index = renewed(25_000, 2_000);
-        let each = 2_000 + size_of::<Proposal>() as u64;
+    fn large_entries_fill_the_cache_by_their_size() {
+        let each = 4_000;
+        let index = renewed(25_000, each);
         assert_eq!(in_memory(&index), CACHE_BYTES / each);
         assert_eq!(index.cached_bytes, CACHE_BYTES / each * each);
         assert_eq!(index.find(1..25_001).len(), 25_000, "the others are on disk");
@@ -223,7 +216,7 @@ mod tests {
     fn small_entries_fill_the_cache_by_their_number() {
         let index = renewed(25_000, 100);
         assert_eq!(in_memory(&index), CACHE_ENTRIES);
-        assert_eq!(index.cached_bytes, CACHE_ENTRIES * (100 + size_of::<Proposal>() as u64));
+        assert_eq!(index.cached_bytes, CACHE_ENTRIES * 100);
         assert!(matches!(index.find(25_000..25_001)[..], [(_, EntrySource::Memory(_))]));
     }
 
@@ -232,8 +225,7 @@ mod tests {
         let mut index = renewed(25_000, 100);
         index.truncate_after(Some(log_id(24_000)));
         index.purge(log_id(23_000));
-        let each = 100 + size_of::<Proposal>() as u64;
-        assert_eq!((in_memory(&index), index.cached_bytes), (1_000, 1_000 * each));
+        assert_eq!((in_memory(&index), index.cached_bytes), (1_000, 100_000));
         index.truncate_after(None);
         assert_eq!(index.cached_bytes, 0);
     }

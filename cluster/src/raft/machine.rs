@@ -199,7 +199,7 @@ impl RaftStateMachine<Types> for Machine {
                 EntryPayload::Normal(batch) => {
                     // Check first, because an older release may not even be able to decode the entry.
                     self.check_apply_version().map_err(io::Error::other)?;
-                    let decoded = batch.batch().map_err(|error| unreadable(&entry.log_id, &error))?;
+                    let decoded = &batch.to_batch().map_err(|error| unreadable(&entry.log_id, &error))?;
                     let mut apply = || self.apply_batch(entry.log_id, decoded, batch.received_us);
                     if may_be_slow(decoded) { tokio::task::block_in_place(apply) } else { apply() }?;
                 }

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use openraft::vote::RaftLeaderId;
@@ -24,7 +24,8 @@ pub(super) const ENVELOPE_BYTES: usize = 128;
 #[derive(Debug, Clone)]
 pub(crate) struct LogBatch {
     bytes: Bytes,
-    read: Result<Arc<Batch>, DecodeError>,
+    /// The leader's own batch, until it is applied. It takes up to 13 times the memory of its bytes.
+    unapplied: Option<Arc<Mutex<Option<Batch>>>>,
     /// When this node received or created the entry, or read it from disk, by [`boot_us`].
     pub(crate) received_us: u64,
 }
@@ -41,18 +42,19 @@ impl LogBatch {
     /// Encodes a batch whose proposals take about `proposal_bytes`.
     pub(crate) fn new(batch: Batch, proposal_bytes: usize) -> LogBatch {
         let bytes = encode_with_capacity(&batch, ENVELOPE_BYTES + proposal_bytes).into();
-        LogBatch { bytes, read: Ok(Arc::new(batch)), received_us: boot_us() }
+        LogBatch { bytes, unapplied: Some(Arc::new(Mutex::new(Some(batch)))), received_us: boot_us() }
     }
 
-    /// Decodes the bytes. If a later release wrote them, the error surfaces when the entry is applied.
+    /// If a later release wrote the bytes, the error surfaces when the entry is applied.
     pub(crate) fn of_bytes(bytes: Bytes) -> LogBatch {
-        let read = version::read_stored(&bytes).map(Arc::new);
-        LogBatch { bytes, read, received_us: boot_us() }
+        LogBatch { bytes, unapplied: None, received_us: boot_us() }
     }
 
     /// The decoded batch. An error must stop the node, because skipping the entry would make the state diverge.
-    pub(crate) fn batch(&self) -> Result<&Arc<Batch>, DecodeError> {
-        self.read.as_ref().map_err(Clone::clone)
+    pub(crate) fn to_batch(&self) -> Result<Batch, DecodeError> {
+        let own =
+            self.unapplied.as_ref().and_then(|own| own.lock().unwrap_or_else(PoisonError::into_inner).take());
+        own.map_or_else(|| version::read_stored(&self.bytes), Ok)
     }
 }
 
@@ -64,10 +66,7 @@ impl From<Batch> for LogBatch {
 
 impl fmt::Display for LogBatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.read {
-            Ok(batch) => write!(f, "{} proposals at {}", batch.proposals.len(), batch.stamp.0),
-            Err(error) => write!(f, "{} bytes: {error}", self.bytes.len()),
-        }
+        write!(f, "a batch of {} bytes", self.bytes.len())
     }
 }
 

@@ -75,7 +75,7 @@ impl OfflineNode {
                 EntryPayload::Blank => {}
                 EntryPayload::Normal(batch) => {
                     let batch =
-                        batch.batch().map_err(|e| SegmentError::unreadable(&data.join("raft"), 0, &e))?;
+                        &batch.to_batch().map_err(|e| SegmentError::unreadable(&data.join("raft"), 0, &e))?;
                     let before = state.clone();
                     match refused.apply(&mut state, (entry.log_id.index, batch), || before) {
                         Ok(applied) => replayed.extend(applied.archive),
