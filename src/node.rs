@@ -13,7 +13,6 @@ mod faults;
 mod fax_check;
 pub(crate) mod first_token;
 mod g729_check;
-mod huge_pages;
 mod importer;
 mod last_addresses;
 mod limits;
@@ -58,7 +57,8 @@ const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Runs a node until a signal stops it. This process is the watchdog, or the worker if `guarded_by` is set.
 pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> anyhow::Result<()> {
-    huge_pages::forbid();
+    // The kernel would fill the gaps that the allocator has released (decision 0141). The worker inherits this.
+    let _ = rustix::thread::disable_transparent_huge_pages(true);
     let Some(watchdog_pid) = guarded_by else { return watchdog::run(config, log_json) };
     watchdog::bind_to_watchdog(watchdog_pid)?;
     check_unwinding();
@@ -75,7 +75,6 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
         "starting"
     );
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-    runtime.spawn(huge_pages::allow_when_grown());
     let done = runtime.block_on(serve(&config, FileBudget::of(files, config.rtp_addresses().len())));
     runtime.shutdown_timeout(Duration::from_secs(1));
     logs::flush();
