@@ -1,16 +1,25 @@
 //! Writes log lines on a thread of their own, so that a reader that stalls blocks no call. A full queue drops lines.
+//!
+//! In a busy second the thread pauses between its writes, so that no line has to wake it. Only `kill -9` can lose the
+//! lines of a pause: an error ends it, and so does the process's exit.
 
-use std::io::{self, Write};
+use std::io::{self, BufWriter, Write};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::time::Duration;
+use std::thread::Thread;
+use std::time::{Duration, Instant};
 
 use tracing::{Level, Metadata};
 use tracing_subscriber::fmt::MakeWriter;
 
 const LINES_MAX: usize = 8_192;
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
+/// From this many lines on, a second is busy.
+const BUSY_LINES: usize = 50;
+const PAUSE: Duration = Duration::from_millis(100);
+/// `PIPE_BUF`: the watchdog's lines cannot get into a write of this size.
+const WRITE_BYTES: usize = 4_096;
 
 enum Item {
     Line(Vec<u8>),
@@ -23,6 +32,7 @@ enum Item {
 pub(super) struct Queue {
     items: SyncSender<Item>,
     status: Arc<Status>,
+    writer: Thread,
 }
 
 #[derive(Default)]
@@ -36,8 +46,9 @@ impl Queue {
     pub(super) fn start(to: impl Write + Send + 'static) -> io::Result<Queue> {
         let ((items, queued), status) = (sync_channel(LINES_MAX), Arc::<Status>::default());
         let own = Arc::clone(&status);
-        std::thread::Builder::new().name("log".to_owned()).spawn(move || write_all(&queued, to, &own))?;
-        Ok(Queue { items, status })
+        let writer = std::thread::Builder::new().name("log".to_owned());
+        let writer = writer.spawn(move || write_all(&queued, to, &own))?.thread().clone();
+        Ok(Queue { items, status, writer })
     }
 
     pub(super) fn push(&self, line: Vec<u8>) {
@@ -54,22 +65,38 @@ impl Queue {
     /// Waits briefly for the queued lines, because the process may end. A stalled reader is waited for only once.
     pub(super) fn flush(&self) {
         let (written, wait) = sync_channel(1);
-        if !self.status.is_stalled.load(Ordering::Relaxed)
-            && self.items.try_send(Item::Flush(written)).is_ok()
-            && wait.recv_timeout(FLUSH_TIMEOUT).is_err()
+        if self.status.is_stalled.load(Ordering::Relaxed)
+            || self.items.try_send(Item::Flush(written)).is_err()
         {
+            return;
+        }
+        self.writer.unpark();
+        if wait.recv_timeout(FLUSH_TIMEOUT).is_err() {
             self.status.is_stalled.store(true, Ordering::Relaxed);
         }
     }
 }
 
-fn write_all(queued: &Receiver<Item>, mut to: impl Write, status: &Status) {
-    for item in queued {
-        match item {
-            Item::Line(line) => drop(to.write_all(&line)),
-            Item::Flush(written) => drop(written.try_send(())),
+fn write_all(queued: &Receiver<Item>, to: impl Write, status: &Status) {
+    let (mut to, mut second, mut lines) = (BufWriter::with_capacity(WRITE_BYTES, to), Instant::now(), 0);
+    for first in queued {
+        if second.elapsed() >= Duration::from_secs(1) {
+            (second, lines) = (Instant::now(), if lines >= 2 * BUSY_LINES { BUSY_LINES } else { 0 });
         }
-        status.is_stalled.store(false, Ordering::Relaxed);
+        let before = lines;
+        for item in std::iter::once(first).chain(queued.try_iter()) {
+            match item {
+                Item::Line(line) => drop(to.write_all(&line)),
+                Item::Flush(written) => drop((to.flush(), written.try_send(()))),
+            }
+            lines += 1;
+            status.is_stalled.store(false, Ordering::Relaxed);
+        }
+        let _ = to.flush();
+        // At a higher rate, a pause could fill the queue.
+        if lines >= BUSY_LINES && lines - before < LINES_MAX / 8 {
+            std::thread::park_timeout(PAUSE);
+        }
     }
 }
 
@@ -114,6 +141,28 @@ mod tests {
     use std::io::{BufRead, BufReader};
 
     use super::*;
+
+    /// Keeps the bytes of each write.
+    struct Writes(std::sync::mpsc::Sender<Vec<u8>>);
+
+    impl Write for Writes {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            self.0.send(bytes.to_vec()).map(|()| bytes.len()).map_err(io::Error::other)
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn waiting_lines_share_writes_that_a_pipe_keeps_whole() {
+        let ((items, queued), (sender, writes)) = (sync_channel(LINES_MAX), std::sync::mpsc::channel());
+        (0..100).for_each(|number| items.send(Item::Line(format!("{number:099}\n").into_bytes())).unwrap());
+        drop(items);
+        write_all(&queued, Writes(sender), &Status::default());
+        assert_eq!(Vec::from_iter(writes.iter().map(|bytes| bytes.len())), [4_000, 4_000, 2_000]);
+    }
 
     #[test]
     fn a_stalled_reader_costs_the_newest_lines_and_blocks_nobody() {
