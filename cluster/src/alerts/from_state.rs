@@ -11,9 +11,12 @@ use tokio::time::Instant;
 
 /// Up to this many tenants, the search is too short to matter, and each request sees its own view.
 const FEW_TENANTS: usize = 500;
-const REUSED_FOR: Duration = Duration::from_secs(2);
+/// A result is reused this many times as long as its search took, within these bounds.
+const REUSE_FACTOR: u32 = 300;
+const REUSED_MIN: Duration = Duration::from_secs(2);
+const REUSED_MAX: Duration = Duration::from_secs(10);
 
-/// The latest result, and when its search began.
+/// The latest result, and until when it is reused.
 #[derive(Default)]
 pub(crate) struct StateAlerts(Mutex<Option<(Instant, Vec<Alert>)>>);
 
@@ -26,11 +29,12 @@ impl StateAlerts {
 
     async fn recent(&self, search: impl FnOnce() -> Vec<Alert> + Send + 'static) -> Vec<Alert> {
         let mut latest = self.0.lock().await;
-        if latest.as_ref().is_none_or(|(began, _)| began.elapsed() >= REUSED_FOR) {
+        if latest.as_ref().is_none_or(|(until, _)| Instant::now() >= *until) {
             let began = Instant::now();
             // After a panic the former result stays, so that no alert is cleared by mistake.
             if let Ok(found) = tokio::task::spawn_blocking(search).await {
-                *latest = Some((began, found));
+                *latest =
+                    Some((began + (began.elapsed() * REUSE_FACTOR).clamp(REUSED_MIN, REUSED_MAX), found));
             }
         }
         latest.as_ref().map(|(_, found)| found.clone()).unwrap_or_default()
@@ -54,7 +58,7 @@ mod tests {
         assert_eq!(found.len(), 1);
         *alerts.0.lock().await = Some((Instant::now() + Duration::from_secs(3600), found.clone()));
         assert_eq!(alerts.recent(Vec::new).await, found);
-        *alerts.0.lock().await = Some((Instant::now() - REUSED_FOR, found));
+        *alerts.0.lock().await = Some((Instant::now(), found));
         assert!(alerts.recent(Vec::new).await.is_empty());
     }
 }
