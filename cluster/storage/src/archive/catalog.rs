@@ -235,7 +235,10 @@ impl Archive {
     pub(super) fn add_batch(&self, index: &SledIndex, end: u64) -> Result<u64, ArchiveError> {
         let missing = self.add_to_part(index, Part::SearchAndReports, end)?;
         self.skip_history(index, end, QUERY_LAG_MAX)?;
-        let history = self.add_to_part(index, Part::History, end)? + self.narrow_history_gap(index)?;
+        let is_level =
+            self.position(index, Part::History)? == self.position(index, Part::SearchAndReports)?;
+        let history = if is_level { missing } else { self.add_to_part(index, Part::History, end)? };
+        let history = history + self.narrow_history_gap(index)?;
         let others = self.add_records(index, Stream::Ledger)?.max(self.add_records(index, Stream::Queues)?);
         Ok(missing.max(history).max(others))
     }
@@ -287,6 +290,11 @@ impl Archive {
             Part::SearchAndReports => with_stored_sums(index, search_and_report_rows(&cdrs))?,
             Part::History => self.rows_of_history(index, &cdrs)?,
         };
+        // A history that is at the same CDR saves reading and decoding these again.
+        if matches!(part, Part::SearchAndReports) && self.position(index, Part::History)? == first {
+            rows.extend(super::history::history_rows(&cdrs));
+            rows.push(number_row(Part::History.position_key(), next));
+        }
         rows.push(number_row(part.position_key(), next));
         index.insert_all(rows)?;
         Ok(end - next)

@@ -31,6 +31,8 @@ pub(crate) struct Writer {
 
 /// A stream is synced once it has more unsynced bytes than this, because they are kept in memory.
 const UNSYNCED_MAX: usize = 1024 * 1024;
+/// The most new records in one batch of sled, which keeps a copy of a page for each row until the batch ends.
+const INDEXED_MAX: usize = 512;
 
 impl Worker for Writer {
     const NAME: &'static str = "archive";
@@ -171,7 +173,7 @@ impl Writer {
         for (stream, sum) in STREAMS.into_iter().zip(bytes).filter(|(_, sum)| *sum > 0) {
             metrics::counter!("tandem_archive_bytes_total", "stream" => directory(stream)).increment(sum);
         }
-        self.index(&records);
+        records.chunks(INDEXED_MAX).for_each(|records| self.index(records));
         self.reindex_moved()
     }
 
