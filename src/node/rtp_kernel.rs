@@ -59,13 +59,19 @@ pub(super) async fn serve(
             return std::future::pending().await;
         }
     };
+    // With `auto`, a machine that has never forwarded in the kernel was sized for userspace.
+    let mut is_expected = mode == KernelMode::On;
     loop {
         let ended = use_loader(&cluster, &engine, request.clone()).await;
         engine.leave_kernel();
+        is_expected |= ended.is_ok();
         let (reason, delay) = match ended {
             Ok(()) => ("the loader has ended".to_owned(), RESTART_DELAY),
             Err(Unavailable(reason)) => (reason, RETRY_DELAY),
         };
+        if is_expected {
+            tracing::warn!(alert = "kernel_relay_failed", "RTP is relayed in userspace, because {reason}");
+        }
         let state = format!("in userspace, because {reason}");
         match mode {
             KernelMode::On => {

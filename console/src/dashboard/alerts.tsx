@@ -65,6 +65,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   node_disk: [t("Disk problem"), cluster],
   disk_low: [t("Low disk space"), cluster],
   audio_at_risk: [t("Audio at risk"), cluster],
+  kernel_relay_failed: [t("RTP is not in the kernel"), cluster],
   node_overloaded: [t("Node overloaded"), cluster],
   certificate_expiring: [t("Certificate"), certificate],
   clock_skew: [t("Clock or cluster time wrong"), cluster],

@@ -1,5 +1,6 @@
 //! RTP in the kernel, on real nodes. `crates/transport/tests/kernel.rs` compares its packets with a worker's.
 
+use crate::support::alerts::{await_cleared, await_raised, skip_hold_time};
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
 use crate::support::rtp::{RtpEndpoint, exchange_rtp};
@@ -7,6 +8,7 @@ use crate::support::talk::ConnectedCall;
 use crate::support::{SOON, eventually, is_root};
 use std::process::Command;
 use std::time::Duration;
+use tandem_state::alerts::AlertKind;
 
 fn loader_of(node: u32) -> Option<String> {
     let found = Command::new("pgrep").args(["-P", &node.to_string(), "-f", "node rtp-loader"]).output();
@@ -49,6 +51,7 @@ fn the_kernel_forwards_a_call_until_its_node_freezes_and_a_lost_loader_costs_no_
     });
     let loader = eventually(SOON, "another loader", || loader_of(node).filter(|pid| *pid != first_loader));
     eventually(SOON, "its programs", || (forwarding(1).1 == "in the kernel").then_some(()));
+    await_raised(&demo, 1, AlertKind::KernelRelayFailed);
 
     let [[alice, bob]] = &call;
     let forwarded = || demo.metric(1, "tandem_rtp_kernel_packets_total").expect("the metric");
@@ -64,4 +67,7 @@ fn the_kernel_forwards_a_call_until_its_node_freezes_and_a_lost_loader_costs_no_
     });
     demo.kill(1);
     demo.await_exit(loader.parse().unwrap());
+    demo.restart(1);
+    skip_hold_time(&demo);
+    await_cleared(&demo, 1, AlertKind::KernelRelayFailed);
 }

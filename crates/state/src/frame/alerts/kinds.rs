@@ -86,6 +86,8 @@ kinds! {
         "A node's disk is full, slow or failing",
     AudioAtRisk "audio_at_risk" "TandemAudioAtRisk" Page 0 "audio-at-risk"
         "Calls on a node may have choppy audio",
+    KernelRelayFailed "kernel_relay_failed" "TandemKernelRelayFailed" Ticket 5 "audio-at-risk"
+        "The kernel has stopped forwarding a node's RTP, so its calls take several times the CPU",
     NodeOverloaded "node_overloaded" "TandemRefusesWork" Page 0 "overload"
         "A node is overloaded, and refuses calls",
     TrunkDown "trunk_down" "TandemTrunkDown" Page 0 "trunk-failing"
