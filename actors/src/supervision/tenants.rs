@@ -139,6 +139,10 @@ impl Actor for Tenant {
         match event {
             SupervisionEvent::ActorTerminated(cell, _, Some(reason)) if reason == HIBERNATES => {
                 state.children.remove(&cell.get_id());
+                // Most tenants have no running actor most of the time.
+                if state.children.is_empty() {
+                    state.children.shrink_to_fit();
+                }
             }
             SupervisionEvent::ActorTerminated(cell, ..) => state.on_child_finished(&cell),
             SupervisionEvent::ActorFailed(cell, error) => {
