@@ -3,6 +3,7 @@
 pub(crate) mod bans;
 pub(crate) mod bind;
 mod binding;
+mod by_row;
 mod failure;
 pub mod legacy;
 mod lost_connections;
@@ -22,6 +23,7 @@ use crate::ids::{ClusterTime, NodeId, TenantId};
 use crate::nodes::Nodes;
 use crate::privacy::Person;
 use crate::tables::{Counts, OrdMap, Owner, ResourceChange, SharedRows, State, Subject, subject_tables};
+use by_row::ByRow;
 use tandem_encoding::Record;
 
 pub use binding::{Binding, BindingKey, Flow, FlowEntry, NewBinding, PhoneStatus, Transport, UnbindReason};
@@ -65,11 +67,11 @@ subject_tables! {
         }
         derived {
             /// Bindings by coarse expiry, for `Tick`.
-            expiries: OrdMap<(ClusterTime, TenantId, String, BindingKey), ()>,
+            expiries: OrdMap<(ClusterTime, ByRow), ()>,
             /// The number of bindings at each entry. A service address that moves changes no count.
             per_entry: OrdMap<FlowEntry, u32>,
-            /// The bindings whose flow is a connection, by its node and its number.
-            connected: OrdMap<(NodeId, u64, BindingRow), ()>,
+            /// The bindings whose flow is a connection, by its node and its number. `None` only begins a range.
+            connected: OrdMap<(NodeId, u64, Option<ByRow>), ()>,
             /// The number of bindings of each tenant.
             per_tenant: OrdMap<TenantId, u32>,
         }
@@ -101,13 +103,14 @@ impl Subject for Registrations {
 /// The key of a binding's row.
 pub type BindingRow = (TenantId, String, BindingKey);
 
-pub(crate) fn expiry(row: &BindingRow, expires: ClusterTime) -> (ClusterTime, TenantId, String, BindingKey) {
-    (expires, row.0, row.1.clone(), row.2.clone())
+fn expiry(binding: &Arc<Binding>) -> (ClusterTime, ByRow) {
+    (binding.spec.expires, ByRow(Arc::clone(binding)))
 }
 
 /// The key of a binding in `connected`, if its flow is a connection.
-fn connection(row: &BindingRow, flow: &Flow) -> Option<(NodeId, u64, BindingRow)> {
-    flow.is_connection().then(|| (flow.node, flow.connection, row.clone()))
+fn connection(binding: &Arc<Binding>) -> Option<(NodeId, u64, Option<ByRow>)> {
+    let flow = &binding.spec.flow;
+    flow.is_connection().then(|| (flow.node, flow.connection, Some(ByRow(Arc::clone(binding)))))
 }
 
 impl Registrations {
@@ -139,34 +142,35 @@ impl Registrations {
         found.map(|(row, _)| row.clone()).collect()
     }
 
-    pub(crate) fn put_binding(&mut self, row: BindingRow, binding: Binding) {
-        let (expires, connected) = (binding.spec.expires, connection(&row, &binding.spec.flow));
-        self.per_entry.increment(binding.spec.flow.entry());
-        match self.bindings.insert(row.clone(), binding) {
-            Some(former) => {
-                self.per_entry.decrement(former.spec.flow.entry());
-                self.expiries.remove(&expiry(&row, former.spec.expires));
-                if let Some(key) = connection(&row, &former.spec.flow) {
-                    self.connected.remove(&key);
-                }
-            }
-            None => self.per_tenant.increment(row.0),
+    pub(crate) fn put_binding(&mut self, binding: Binding) {
+        let binding = Arc::new(binding);
+        if let Some(former) = self.bindings.0.insert(ByRow(Arc::clone(&binding)).row(), Arc::clone(&binding))
+        {
+            self.unindex(&former);
         }
-        self.expiries.insert(expiry(&row, expires), ());
-        if let Some(key) = connected {
-            self.connected.insert(key, ());
-        }
+        self.index(&binding);
     }
 
     pub(crate) fn take_binding(&mut self, row: &BindingRow) -> Option<Binding> {
         let binding = self.bindings.remove(row)?;
-        self.expiries.remove(&expiry(row, binding.spec.expires));
-        if let Some(key) = connection(row, &binding.spec.flow) {
+        self.unindex(&binding);
+        Some(Arc::unwrap_or_clone(binding))
+    }
+
+    fn index(&mut self, binding: &Arc<Binding>) {
+        self.expiries.insert(expiry(binding), ());
+        self.connected.extend(connection(binding).map(|key| (key, ())));
+        self.per_tenant.increment(binding.spec.tenant);
+        self.per_entry.increment(binding.spec.flow.entry());
+    }
+
+    fn unindex(&mut self, binding: &Arc<Binding>) {
+        self.expiries.remove(&expiry(binding));
+        if let Some(key) = connection(binding) {
             self.connected.remove(&key);
         }
-        self.per_tenant.decrement(row.0);
+        self.per_tenant.decrement(binding.spec.tenant);
         self.per_entry.decrement(binding.spec.flow.entry());
-        Some(Arc::unwrap_or_clone(binding))
     }
 }
 
@@ -178,16 +182,7 @@ impl Registrations {
 
     /// Rebuilds the indexes.
     pub(crate) fn reindex(&mut self) {
-        self.expiries = self.bindings.iter().map(|(row, one)| (expiry(row, one.spec.expires), ())).collect();
-        self.connected = self
-            .bindings
-            .iter()
-            .filter_map(|(row, one)| Some((connection(row, &one.spec.flow)?, ())))
-            .collect();
-        (self.per_tenant, self.per_entry) = Default::default();
-        for ((tenant, ..), binding) in self.bindings.clone().iter() {
-            self.per_tenant.increment(*tenant);
-            self.per_entry.increment(binding.spec.flow.entry());
-        }
+        (self.expiries, self.connected, self.per_tenant, self.per_entry) = Default::default();
+        self.bindings.0.clone().values().for_each(|binding| self.index(binding));
     }
 }

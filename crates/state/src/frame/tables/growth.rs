@@ -50,9 +50,8 @@ fn cluster(tenants: u32) -> State {
             let Command::Bind { mut binding, .. } = command else { panic!() };
             (binding.tenant, binding.granted_s) = (tenant, 600);
             binding.flow.connection *= u64::from(nth * PHONES + phone + 2);
-            let row = (tenant, number, binding.key.clone());
             let (revision, since) = (Revision(state.position), state.time);
-            state.registrations.put_binding(row, Binding { spec: binding, revision, since });
+            state.registrations.put_binding(Binding { spec: binding, revision, since });
         }
     }
     state

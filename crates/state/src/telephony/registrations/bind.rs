@@ -48,7 +48,7 @@ impl State {
         let since = former.as_ref().map_or(step.now, |former| former.since);
         let binding = Binding { spec, revision: Revision(step.position), since };
         self.registrations.forget_lost_pbx(row.0, &row.1);
-        self.registrations.put_binding(row, binding.clone());
+        self.registrations.put_binding(binding.clone());
         self.distribute_calls(step, requested.tenant);
         if former.is_none() {
             crate::queues::presence::follow(self, requested.tenant, [requested.number.as_str()]);
@@ -155,18 +155,19 @@ pub(crate) fn check_binding(requested: &NewBinding) -> Result<(), Refusal> {
 impl Registrations {
     pub(crate) fn expire_bindings(&mut self, step: &mut ApplyStep<'_>) {
         for _ in 0..EXPIRED_PER_TICK_MAX {
-            let Some(((expires, tenant, number, key), ())) = self.expiries.get_min().cloned() else {
+            let Some(((expires, binding), ())) = self.expiries.get_min().cloned() else {
                 return;
             };
             if expires > step.now {
                 return;
             }
-            match self.take_binding(&(tenant, number.clone(), key.clone())) {
+            match self.take_binding(&binding.row()) {
                 Some(binding) => {
+                    let tenant = binding.spec.tenant;
                     let removed = EventKind::RegistrationRemoved(Box::new(binding), UnbindReason::Expired);
                     step.event(Some(tenant), removed);
                 }
-                None => drop(self.expiries.remove(&(expires, tenant, number, key))),
+                None => drop(self.expiries.remove(&(expires, binding))),
             }
         }
     }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use super::{BindingKey, BindingRow, NewBinding, Registrations, UnbindReason, legacy};
+use super::{BindingRow, NewBinding, Registrations, UnbindReason, legacy};
 use crate::apply::ApplyStep;
 use crate::calls::Calls;
 use crate::config::Common;
@@ -20,14 +20,14 @@ impl Registrations {
     /// The rows that the end of a node's lease removes, in key order.
     pub(crate) fn rows_lost_with(&self, common: &Common, calls: &Calls, node: NodeId) -> Vec<BindingRow> {
         let most = if legacy::handles_all_bindings_at_failover(common) { usize::MAX } else { FAILOVER_SLICE };
-        let mut rows: BTreeSet<&BindingRow> = self.rows_on(node, ALL).take(most).collect();
+        let mut rows: BTreeSet<BindingRow> = self.rows_on(node, ALL).take(most).collect();
         let flows = calls.legs().values().map(|leg| &leg.flow);
         let numbers =
             flows.filter(|flow| flow.node == node && flow.is_connection()).map(|flow| flow.connection);
         // A proxy's connection has many bindings, but its legs follow none of them to another flow.
         let first_few = |number| self.rows_on(node, number..=number).take(FAILOVER_SLICE);
         rows.extend(BTreeSet::from_iter(numbers).into_iter().flat_map(first_few));
-        rows.into_iter().cloned().collect()
+        rows.into_iter().collect()
     }
 
     /// The rows that the removal of a node removes. Other nodes go on sending to its UDP phones, as while it was down.
@@ -46,14 +46,14 @@ impl Registrations {
             return;
         }
         let down = nodes.records().keys().filter(|node| nodes.is_down(**node));
-        let rows: Vec<_> = down.flat_map(|node| self.rows_on(*node, ALL)).take(SLICE).cloned().collect();
+        let rows: Vec<_> = down.flat_map(|node| self.rows_on(*node, ALL)).take(SLICE).collect();
         self.drop_lost(common, step, &rows);
     }
 
     /// Removes the bindings that are left when their node returns, because they would then count as reachable.
     pub(crate) fn drop_lost_at(&mut self, common: &Common, step: &mut ApplyStep<'_>, node: NodeId) {
         if !legacy::handles_all_bindings_at_failover(common) {
-            let rows = Vec::from_iter(self.rows_on(node, ALL).cloned());
+            let rows = Vec::from_iter(self.rows_on(node, ALL));
             self.drop_lost(common, step, &rows);
         }
     }
@@ -109,10 +109,12 @@ impl Registrations {
     }
 
     /// The rows of the bindings on these connections of a node.
-    fn rows_on(&self, node: NodeId, numbers: RangeInclusive<u64>) -> impl Iterator<Item = &BindingRow> {
-        let from = (node, *numbers.start(), (TenantId(0), String::new(), BindingKey::FIRST));
+    fn rows_on(&self, node: NodeId, numbers: RangeInclusive<u64>) -> impl Iterator<Item = BindingRow> {
+        let from = (node, *numbers.start(), None);
         let found = self.connected.range(from..).map(|(key, ())| key);
-        found.take_while(move |(at, number, _)| *at == node && numbers.contains(number)).map(|(.., row)| row)
+        found
+            .take_while(move |(at, number, _)| *at == node && numbers.contains(number))
+            .filter_map(|(.., binding)| Some(binding.as_ref()?.row()))
     }
 }
 
@@ -122,7 +124,7 @@ mod tests {
     use crate::command::Command;
     use crate::event::EventKind;
     use crate::fixture::*;
-    use crate::registrations::{Binding, Transport};
+    use crate::registrations::{Binding, BindingKey, Transport};
     use crate::tables::{NEWEST_APPLY_VERSION, State};
     use crate::{Applied, CallChange, Revision};
 
@@ -135,8 +137,7 @@ mod tests {
             let Command::Bind { binding: mut spec, .. } = bind_tcp(&number.to_string(), 1) else { panic!() };
             spec.flow.connection = number;
             state.common.put_resource(spec.tenant, extension(&spec.number));
-            let row = (spec.tenant, spec.number.clone(), spec.key.clone());
-            state.registrations.put_binding(row, Binding { spec, revision: Revision(1), since: state.time });
+            state.registrations.put_binding(Binding { spec, revision: Revision(1), since: state.time });
         }
         state
     }

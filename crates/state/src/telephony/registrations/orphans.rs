@@ -65,11 +65,10 @@ impl Registrations {
     ) {
         let lost = rows
             .filter(|(_, one)| !one.spec.flow.is_connection() && is_lost(nodes.holder_of(&one.spec.flow)));
-        for (row, binding) in lost.filter(|(_, one)| one.spec.expiry_without_refresh(now) < one.spec.expires)
-        {
+        for (_, binding) in lost.filter(|(_, one)| one.spec.expiry_without_refresh(now) < one.spec.expires) {
             let mut binding = binding.clone();
             binding.spec.expires = binding.spec.expiry_without_refresh(now);
-            self.put_binding(row.clone(), binding);
+            self.put_binding(binding);
         }
     }
 }
@@ -87,10 +86,12 @@ mod tests {
             binding.granted_s = 60;
         }
         run_at(&mut state, 1_000, propose(1, 90, command));
-        let (row, binding) = state.registrations.bindings.iter().next().unwrap();
+        let binding = state.registrations.bindings.values().next().unwrap();
         let mut many = Registrations::default();
         for nth in 0..3 * SLICE {
-            many.put_binding((row.0, nth.to_string(), row.2.clone()), binding.clone());
+            let mut binding = binding.clone();
+            binding.spec.number = nth.to_string();
+            many.put_binding(binding);
         }
         let shortened = |many: &Registrations| {
             many.bindings.values().filter(|one| one.spec.expires <= ClusterTime(70_000)).count()

@@ -118,8 +118,8 @@ pub(crate) fn keep_valid_bindings(
             && device(common).map(|one| one.secret) == device(&before.common).map(|one| one.secret)
     };
     let own = before.registrations.bindings().range((tenant, String::new(), BindingKey::FIRST)..);
-    for (row, binding) in own.take_while(|(row, _)| row.0 == tenant).filter(|(_, one)| is_valid(&one.spec)) {
-        registrations.put_binding(row.clone(), Binding::clone(binding));
+    for (_, binding) in own.take_while(|(row, _)| row.0 == tenant).filter(|(_, one)| is_valid(&one.spec)) {
+        registrations.put_binding(Binding::clone(binding));
     }
     push.copy_push_bindings(&before.push, tenant, is_valid);
     step.effects.retain(|effect| match effect {

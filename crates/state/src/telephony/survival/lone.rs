@@ -138,10 +138,9 @@ impl LoneState {
         state.streams = former.state.streams.clone();
         for Binding { spec, since, .. } in former.new_bindings() {
             if crate::registrations::revocation::check_credentials(&state.common, spec).is_ok() {
-                let row = (spec.tenant, spec.number.clone(), spec.key.clone());
                 let binding =
                     Binding { spec: spec.clone(), revision: Revision(state.position), since: *since };
-                state.registrations.put_binding(row, binding);
+                state.registrations.put_binding(binding);
             }
         }
     }
