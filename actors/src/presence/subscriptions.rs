@@ -129,7 +129,7 @@ pub(crate) fn on_subscribed(
         tokio::time::sleep(FIRST_NOTIFY_DELAY).await;
         let view = subscriptions.client.node.cluster.view();
         // This view may be newer than the follower's, whose next one would then not show its changes.
-        follow(&subscriptions, &view, Some(&subscription.id));
+        follow(&subscriptions, &view, Some(subscription.id()));
         notify(&subscriptions, &view, tenant, &subscription, Some(&flow), trigger);
     });
 }
@@ -144,7 +144,7 @@ fn notify(
 ) {
     let ctx = subscriptions.client.env.context(view);
     let Some(lease_epoch) = ctx.lease.epoch.filter(|_| ctx.lease.is_valid) else {
-        return owe(subscriptions, view, tenant, &subscription.id);
+        return owe(subscriptions, view, tenant, subscription.id());
     };
     let request = subscriptions.with(|busy| {
         let mut sent = subscriptions.client.env.sent_notifies();
@@ -152,7 +152,7 @@ fn notify(
         let (cseq, version, expires) = (next.numbers.cseq, next.numbers.version, next.expires);
         let params = NotifyParams { tenant, subscription, subscribe_flow, cseq, version, expires };
         let request = blf::build_notify(&ctx, busy, params, &subscriptions.client.product)?;
-        sent.record(&subscription.id, next);
+        sent.record(subscription.id(), next);
         Some(request)
     });
     if let Some(request) = request {

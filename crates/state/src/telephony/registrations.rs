@@ -13,6 +13,7 @@ mod phones;
 mod proxy;
 pub(crate) mod revocation;
 pub(crate) mod subscription;
+pub(crate) mod subscription_index;
 pub mod verdicts;
 
 use std::net::IpAddr;

@@ -35,7 +35,7 @@ pub(crate) fn changed_subscriptions(before: &State, now: &State) -> Vec<(TenantI
     let subscriptions = codes.into_iter().flat_map(|(tenant, code)| {
         let rows =
             now.config().watches.range((tenant, String::new())..).take_while(move |(row, _)| row.0 == tenant);
-        rows.filter(move |(_, subscription)| subscription.code == *code).map(|(row, _)| row.clone())
+        rows.filter(move |(_, subscription)| subscription.code() == *code).map(|(row, _)| row.clone())
     });
     subscriptions.collect()
 }
@@ -47,6 +47,7 @@ mod tests {
     use super::*;
     use crate::features::settings::blf_state;
     use crate::fixture;
+    use tandem_state::config::SubscriptionFields;
 
     const ACME: TenantId = TenantId(1);
 
@@ -55,13 +56,15 @@ mod tests {
         state.common.apply_version = 5;
         let (name, code, auto_off) = ("main".into(), "*281".into(), "07:00".into());
         let mode = NightMode { name, code, auto_off, extensions: vec!["101".into()], ..NightMode::default() };
-        let key = |id: &str, code: &str| Subscription {
-            id: id.into(),
-            by: "102".into(),
-            of: "102".into(),
-            code: code.into(),
-            until: tandem_state::ClusterTime(3_600_000),
-            ..Subscription::default()
+        let key = |id: &str, code: &str| {
+            Subscription::from(SubscriptionFields {
+                id: id.into(),
+                by: "102".into(),
+                of: "102".into(),
+                code: code.into(),
+                until: tandem_state::ClusterTime(3_600_000),
+                ..Default::default()
+            })
         };
         let mut changes = vec![ConfigChange::put("acme", mode)];
         changes.extend([key("night", "*281"), key("dnd", "*41")].map(|key| ConfigChange::put("acme", key)));

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use imbl::ordmap::DiffItem;
-use tandem_state::config::{EventPackage, Extension, Kind, Reference, Subscription};
+use tandem_state::config::{EventPackage, Extension, Subscription};
 use tandem_state::{Call, LegDirection, LegId, LegRecord, NodeId, Party, Role, State, TenantId};
 
 use crate::features::{linked_calls, settings};
@@ -51,11 +51,13 @@ impl BusyExtensions {
             .map(|extension_key| (extension_key, true));
         let affected = busy.chain(messages).flat_map(|(extension_key, messages)| {
             let subscriptions = subscriptions_to(now, &extension_key).filter(|subscription| {
-                subscription.code.is_empty()
+                subscription.code().is_empty()
                     && subscription.package != EventPackage::Features
                     && (subscription.package == EventPackage::Messages) == messages
             });
-            subscriptions.map(|subscription| (extension_key.0, subscription.id.clone())).collect::<Vec<_>>()
+            subscriptions
+                .map(|subscription| (extension_key.0, subscription.id().to_owned()))
+                .collect::<Vec<_>>()
         });
         affected
             .chain(changed_feature_codes(&before, now))
@@ -165,7 +167,7 @@ fn changed_reachability(before: &State, now: &State) -> Vec<(TenantId, String)> 
     let mut extensions: BTreeSet<ExtensionKey> = pushed.chain(edited).collect();
     if !before.config().trunks.ptr_eq(&now.config().trunks) {
         let watched = now.config().watches.iter().filter(|(_, one)| one.package == EventPackage::Presence);
-        extensions.extend(watched.map(|((tenant, _), one)| (*tenant, one.of.clone())));
+        extensions.extend(watched.map(|((tenant, _), one)| (*tenant, one.of().to_owned())));
     }
     extensions.retain(|(tenant, number)| {
         is_reachable(before, *tenant, number) != is_reachable(now, *tenant, number)
@@ -173,7 +175,7 @@ fn changed_reachability(before: &State, now: &State) -> Vec<(TenantId, String)> 
     let affected = extensions.iter().flat_map(|extension_key| {
         let subscriptions =
             subscriptions_to(now, extension_key).filter(|one| one.package == EventPackage::Presence);
-        subscriptions.map(move |one| (extension_key.0, one.id.clone()))
+        subscriptions.map(move |one| (extension_key.0, one.id().to_owned()))
     });
     affected.collect()
 }
@@ -196,11 +198,11 @@ fn changed_feature_codes(before: &State, now: &State) -> Vec<(TenantId, String)>
     let woken = woken.map(|((tenant, _), one)| (*tenant, one.calls.clone()));
     let affected = extensions.chain(agents).chain(members).chain(woken).flat_map(|extension_key| {
         let is_lit = |state, subscription: &Subscription| {
-            settings::blf_state(state, extension_key.0, &extension_key.1, &subscription.code)
+            settings::blf_state(state, extension_key.0, &extension_key.1, subscription.code())
         };
         let subscriptions = subscriptions_to(now, &extension_key)
             .filter(|subscription| is_lit(before, subscription) != is_lit(now, subscription));
-        subscriptions.map(|subscription| (extension_key.0, subscription.id.clone())).collect::<Vec<_>>()
+        subscriptions.map(|subscription| (extension_key.0, subscription.id().to_owned())).collect::<Vec<_>>()
     });
     affected.collect()
 }
@@ -214,8 +216,8 @@ fn changed_code_tables(before: &State, now: &State) -> Vec<(TenantId, String)> {
         _ => None,
     });
     let affected = tenants.flat_map(|tenant| {
-        let subscriptions = now.all_of::<Subscription>(tenant).filter(|one| !one.code.is_empty());
-        subscriptions.map(move |one| (tenant, one.id.clone()))
+        let subscriptions = now.all_of::<Subscription>(tenant).filter(|one| !one.code().is_empty());
+        subscriptions.map(move |one| (tenant, one.id().to_owned()))
     });
     affected.collect()
 }
@@ -225,7 +227,7 @@ fn of_moved_tenants(before: &State, now: &State) -> Vec<(TenantId, String)> {
     let changed = before.config().tenants.diff(&now.config().tenants).map(|item| key_of(item).0);
     let moved = changed.filter(|tenant| now.has_moved(*tenant) && !before.has_moved(*tenant));
     moved
-        .flat_map(|tenant| now.all_of::<Subscription>(tenant).map(move |one| (tenant, one.id.clone())))
+        .flat_map(|tenant| now.all_of::<Subscription>(tenant).map(move |one| (tenant, one.id().to_owned())))
         .collect()
 }
 
@@ -241,8 +243,8 @@ fn of_reconnected_phones(before: &State, now: &State) -> Vec<(TenantId, String)>
     });
     let mut found = Vec::new();
     for phone in connected.filter(|phone| phone.flow.is_connection()) {
-        let own = subscriptions_with(now, phone.tenant, &phone.number).filter(|one| one.by == phone.number);
-        found.extend(own.map(|one| (phone.tenant, one.id.clone())));
+        let own = now.subscriptions_with(phone.tenant, &phone.number).filter(|one| one.by() == phone.number);
+        found.extend(own.map(|one| (phone.tenant, one.id().to_owned())));
     }
     found
 }
@@ -260,7 +262,7 @@ fn changed_parking_slots(before: &State, now: &State) -> Vec<(TenantId, String)>
     let subscriptions = changed.flatten().flat_map(|(tenant, slot)| {
         let rows =
             now.config().watches.range((tenant, String::new())..).take_while(move |(row, _)| row.0 == tenant);
-        rows.filter(move |(_, one)| feature_codes::dialled_slot(now, tenant, &one.code) == Some(slot))
+        rows.filter(move |(_, one)| feature_codes::dialled_slot(now, tenant, one.code()) == Some(slot))
             .map(|(row, _)| row.clone())
     });
     subscriptions.collect()
@@ -294,18 +296,7 @@ pub(super) fn subscriptions_to<'a>(
     state: &'a State,
     extension_key: &'a ExtensionKey,
 ) -> impl Iterator<Item = &'a Subscription> {
-    subscriptions_with(state, extension_key.0, &extension_key.1).filter(|one| one.of == extension_key.1)
-}
-
-/// The subscriptions to an extension, and those of its phones.
-fn subscriptions_with<'a>(
-    state: &'a State,
-    tenant: TenantId,
-    number: &str,
-) -> impl Iterator<Item = &'a Subscription> + use<'a> {
-    let own = Reference { kind: Kind::Extension, key: number.to_owned() };
-    let by = state.referring_to(tenant, &own).filter(|by| by.kind == Kind::Subscription);
-    by.filter_map(move |by| state.find::<Subscription>(tenant, &by.key))
+    state.subscriptions_with(extension_key.0, &extension_key.1).filter(|one| one.of() == extension_key.1)
 }
 
 /// The live full node with the lowest ID.
@@ -324,10 +315,11 @@ mod tests {
     use super::*;
     use crate::fixture::{self, apply};
     use tandem_state::config::ConfigChange;
+    use tandem_state::config::SubscriptionFields;
     use tandem_state::{CallEpoch, CallId, ClusterTime, Command, Flow, NewBinding};
 
     fn subscription(of: &str) -> Subscription {
-        Subscription {
+        Subscription::from(SubscriptionFields {
             id: "w1".into(),
             by: "101".into(),
             of: of.into(),
@@ -337,8 +329,8 @@ mod tests {
             local: format!("<sip:{of}@acme.example>"),
             since: ClusterTime(1_000),
             until: ClusterTime(61_000),
-            ..Subscription::default()
-        }
+            ..Default::default()
+        })
     }
 
     fn state_with_subscription(of: &str) -> State {
@@ -425,7 +417,11 @@ mod tests {
         // Extension 102 has no phone.
         for nth in 2..=150 {
             let by = if nth == 99 { "102" } else { "101" };
-            let one = Subscription { id: format!("w{nth}"), by: by.into(), ..subscription("102") };
+            let one = Subscription::from(SubscriptionFields {
+                id: format!("w{nth}"),
+                by: by.into(),
+                ..subscription("102").to_fields()
+            });
             apply(&mut state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", one)] });
         }
         busy.follow(&Arc::new(state.clone()));
@@ -459,12 +455,12 @@ mod tests {
                 routes: routes.clone(),
                 is_registered,
             }));
-            let one = Subscription {
+            let one = Subscription::from(SubscriptionFields {
                 by: by.into(),
                 source: source.remote.ip().to_string(),
                 path,
-                ..subscription("102")
-            };
+                ..subscription("102").to_fields()
+            });
             assert_eq!(notify::way_to(&state, TenantId(1), &one), Some((flow, &routes[..])), "{one:?}");
         }
     }
@@ -481,7 +477,10 @@ mod tests {
             Command::Bind { node_epoch: tandem_state::NodeEpoch(1), binding, replaces: None },
         );
         for source in ["192.0.2.1", "198.51.100.2"] {
-            let subscription = Subscription { source: source.into(), ..subscription("102") };
+            let subscription = Subscription::from(SubscriptionFields {
+                source: source.into(),
+                ..subscription("102").to_fields()
+            });
             let found = binding_of(&state, TenantId(1), &subscription).unwrap();
             assert_eq!(found.spec.flow.remote.ip().to_string(), source);
         }
@@ -491,7 +490,10 @@ mod tests {
     fn presence_shows_an_extension_with_a_sleeping_phone_as_available() {
         use tandem_state::push::{PushAction, PushAddress};
         let mut state = crate::registrar::push::tests::state();
-        let subscription = Subscription { package: EventPackage::Presence, ..subscription("102") };
+        let subscription = Subscription::from(SubscriptionFields {
+            package: EventPackage::Presence,
+            ..subscription("102").to_fields()
+        });
         let (node_epoch, binding) = (tandem_state::NodeEpoch(1), fixture::binding());
         apply(
             &mut state,

@@ -114,7 +114,7 @@ pub(super) fn changed(before: &State, now: &State) -> Vec<(TenantId, String)> {
             && (old.do_not_disturb, &old.forward) != (new.do_not_disturb, &new.forward)
         {
             let own = subscriptions_to(now, row).filter(|one| one.package == EventPackage::Features);
-            affected.extend(own.map(|one| (row.0, one.id.clone())));
+            affected.extend(own.map(|one| (row.0, one.id().to_owned())));
         }
     }
     affected
@@ -164,6 +164,7 @@ mod tests {
     use crate::presence::blf::BusyExtensions;
     use std::collections::BTreeSet;
     use std::sync::Arc;
+    use tandem_state::config::SubscriptionFields;
     use tandem_state::config::{ConfigChange, Subscription};
     use tandem_state::{CallEpoch, CallId, ClusterTime, Command, LegId, NodeId};
 
@@ -253,14 +254,14 @@ mod tests {
     #[test]
     fn a_subscription_is_notified_of_a_setting_and_not_of_a_call() {
         let (mut state, mut busy) = (acme(), BusyExtensions::default());
-        let subscription = Subscription {
+        let subscription = Subscription::from(SubscriptionFields {
             id: "w1".into(),
             by: "101".into(),
             of: "101".into(),
             package: EventPackage::Features,
             until: ClusterTime(61_000),
-            ..Subscription::default()
-        };
+            ..Default::default()
+        });
         fixture::apply(
             &mut state,
             1_000,

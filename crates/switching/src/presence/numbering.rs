@@ -79,10 +79,12 @@ impl Numbers {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tandem_state::config::SubscriptionFields;
 
     /// The numbers at second `at` of a subscription that expires at `until`.
     fn next(last: Option<Numbers>, trigger: Trigger, (at, until): (u64, u64), lease: u64) -> Numbers {
-        let subscription = Subscription { until: ClusterTime(until), ..Subscription::default() };
+        let subscription =
+            Subscription::from(SubscriptionFields { until: ClusterTime(until), ..Default::default() });
         Numbers::next(last, &subscription, trigger, ClusterTime(at * 1_000), NodeEpoch(lease))
     }
 
@@ -98,7 +100,8 @@ mod tests {
     fn a_successor_exceeds_every_version_that_a_crashed_node_may_have_sent_and_then_counts_by_one() {
         let successor = next(None, Trigger::Changed, (1, 60), 2);
         let mut sent = next(None, Trigger::Subscribed, (0, 60), 1);
-        let subscription = Subscription { until: ClusterTime(60), ..Subscription::default() };
+        let subscription =
+            Subscription::from(SubscriptionFields { until: ClusterTime(60), ..Default::default() });
         for at_ms in (10..1_000).step_by(10) {
             sent =
                 Numbers::next(Some(sent), &subscription, Trigger::Changed, ClusterTime(at_ms), NodeEpoch(1));

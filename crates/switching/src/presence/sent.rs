@@ -33,7 +33,7 @@ impl SentNotifies {
         trigger: Trigger,
         (now, lease): (ClusterTime, NodeEpoch),
     ) -> SentNotify {
-        let last = self.by_id.get_mut(&subscription.id);
+        let last = self.by_id.get_mut(subscription.id());
         let numbers =
             Numbers::next(last.as_ref().map(|last| last.numbers), subscription, trigger, now, lease);
         let is_granted_now = trigger != Trigger::Changed;
@@ -46,7 +46,7 @@ impl SentNotifies {
         if is_granted_now {
             let mut unsent = next;
             unsent.numbers.interrupt();
-            self.record(&subscription.id, unsent);
+            self.record(subscription.id(), unsent);
         }
         next
     }
@@ -72,7 +72,7 @@ impl SentNotifies {
     /// See [`crate::context::DecisionContext::is_sole_notifier`].
     pub fn is_sole_notifier(&self, subscription: &Subscription, lease: NodeEpoch) -> bool {
         self.by_id
-            .get(&subscription.id)
+            .get(subscription.id())
             .is_some_and(|last| last.is_exact && last.numbers.are_latest(subscription, lease))
     }
 
@@ -97,19 +97,20 @@ mod tests {
 
     use super::*;
     use crate::fixture;
+    use tandem_state::config::SubscriptionFields;
 
     const ACME: TenantId = TenantId(1);
     const LEASE: NodeEpoch = NodeEpoch(1);
 
     fn stored(until_s: u64) -> Subscription {
         let (id, by, of, until) = ("w1".into(), "101".into(), "102".into(), ClusterTime(until_s * 1_000));
-        Subscription { id, by, of, until, granted_s: 60, ..Subscription::default() }
+        Subscription::from(SubscriptionFields { id, by, of, until, granted_s: 60, ..Default::default() })
     }
 
     /// Sends a NOTIFY at this second, and returns the second of its expiry.
     fn send(sent: &mut SentNotifies, subscription: &Subscription, trigger: Trigger, at_s: u64) -> u64 {
         let next = sent.next((ACME, subscription), trigger, (ClusterTime(at_s * 1_000), LEASE));
-        sent.record(&subscription.id, next);
+        sent.record(subscription.id(), next);
         next.expires.0 / 1_000
     }
 

@@ -7,7 +7,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::config::conditional::ConditionalChanges;
-use tandem_state::config::{ConfigChange, EventPackage, Subscription};
+use tandem_state::config::{ConfigChange, EventPackage, Subscription, SubscriptionFields};
 use tandem_state::registrations::{SubscriptionPath, legacy};
 use tandem_state::{Command, Refusal, TenantId};
 
@@ -43,7 +43,7 @@ const PACKAGES: [(&str, EventPackage); 4] = [
 /// The subscription that a SUBSCRIBE creates, refreshes or ends.
 #[derive(Debug)]
 struct PlannedSubscription {
-    subscription: Subscription,
+    subscription: SubscriptionFields,
     expires_s: u32,
     trigger: Trigger,
     /// The replicated subscription stays as it is.
@@ -55,7 +55,8 @@ impl PlannedSubscription {
     fn keep_if_unchanged(&mut self, known: &NodeContext<'_>, tenant: TenantId) {
         let is_same = |stored: &&Subscription| {
             stored.granted_s > 0
-                && **stored == Subscription { until: stored.until, ..self.subscription.clone() }
+                && stored.to_fields()
+                    == SubscriptionFields { until: stored.until, ..self.subscription.clone() }
                 && coarse_expiry::covers(stored.until, known.now.cluster, stored.granted_s)
                 && known.local.is_sole_notifier(stored, known.epoch())
         };
@@ -89,7 +90,7 @@ impl RequestHandler {
 }
 
 /// A refresh changes the flow, but not the route set (RFC 3261 section 12.2.2).
-fn keep_path(known: &NodeContext<'_>, user: &User, request: &Request, subscription: &mut Subscription) {
+fn keep_path(known: &NodeContext<'_>, user: &User, request: &Request, subscription: &mut SubscriptionFields) {
     let message = &request.message;
     let flow = nat::request_flow(&request.flow, message, &subscription.contact);
     let routes = match subscription.path.take() {
@@ -132,13 +133,13 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
     if let Some(id) = request.to().tag() {
         let known = known.view.find::<Subscription>(user.tenant, id);
         let known = known.filter(|subscription| {
-            subscription.call_id == request.call_id() && subscription.by == user.party.number
+            subscription.call_id() == request.call_id() && subscription.by() == user.party.number
         });
         let known = known.filter(|subscription| expires_s == 0 || !numbering::is_used_up(subscription, now));
-        let subscription = known.cloned().ok_or_else(|| Answer::of(481).stateless())?;
+        let subscription = known.map(Subscription::to_fields).ok_or_else(|| Answer::of(481).stateless())?;
         return Ok(PlannedSubscription {
             trigger: Trigger::Refreshed(subscription.until),
-            subscription: Subscription { contact, until, granted_s, ..subscription },
+            subscription: SubscriptionFields { contact, until, granted_s, ..subscription },
             expires_s,
             is_unchanged: false,
         });
@@ -164,7 +165,7 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
     let of = of
         .filter(|of| package == EventPackage::Messages || known.view.extension(user.tenant, of).is_some())
         .ok_or_else(|| Answer::of(404))?;
-    let subscription = Subscription {
+    let subscription = SubscriptionFields {
         // The prefix distinguishes this tag from a leg's.
         id: format!("w{}", known.generate_leg_id()),
         by: user.party.number.clone(),
@@ -227,7 +228,7 @@ impl SubscribeTask {
         let PlannedSubscription { subscription, expires_s, .. } = &self.planned;
         let change = match expires_s {
             0 => ConfigChange::remove::<Subscription>(tenant.name.clone(), &subscription.id),
-            _ => ConfigChange::put(tenant.name.clone(), subscription.clone()),
+            _ => ConfigChange::put(tenant.name.clone(), Subscription::from(subscription.clone())),
         };
         let mut changes = vec![change];
         // A phone sets its three forwards in quick succession, and none may undo another.
@@ -245,10 +246,11 @@ impl SubscribeTask {
     fn accept(&mut self, known: &NodeContext<'_>) {
         let PlannedSubscription { subscription, expires_s, trigger, .. } = &self.planned;
         let Some(flow) = self.request.as_ref().map(|request| request.flow.clone()) else { return };
-        let contact = blf::contact(known.view, subscription, &flow);
+        let subscription = Subscription::from(subscription.clone());
+        let contact = blf::contact(known.view, &subscription, &flow);
         let answer = Answer::of(200).with(Header::Expires, expires_s.to_string());
-        let answer = answer.with(Header::Contact, contact).tagged(subscription.id.clone());
-        let notify = Output::Notify(self.tenant, Box::new(subscription.clone()), flow, *trigger);
+        let answer = answer.with(Header::Contact, contact).tagged(subscription.id().to_owned());
+        let notify = Output::Notify(self.tenant, Box::new(subscription), flow, *trigger);
         self.answer(answer);
         self.outputs.push_back(notify);
     }

@@ -355,8 +355,13 @@ fn remove_dependents(
     of: &Reference,
     filter: impl Fn(Kind) -> bool,
 ) -> Result<(), Refusal> {
-    let dependents: Vec<Reference> =
-        state.referring_to(id, of).filter(|by| filter(by.kind)).cloned().collect();
+    let has_subscriptions = matches!(of.kind, Kind::Extension | Kind::SharedMailbox);
+    let subscriptions = state.subscriptions_with(id, &of.key).filter(|_| has_subscriptions);
+    let subscriptions =
+        subscriptions.map(|one| Reference { kind: Kind::Subscription, key: one.id().to_owned() });
+    let mut dependents: Vec<Reference> =
+        state.referring_to(id, of).cloned().chain(subscriptions).filter(|by| filter(by.kind)).collect();
+    dependents.sort();
     dependents
         .into_iter()
         .try_for_each(|Reference { kind, key }| remove_one(state, step, tenant, kind, &key).map(drop))

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::config::*;
 use crate::ids::{ClusterTime, FileHash, TenantId};
+use crate::registrations::subscription_index::SubscriptionIndex;
 use crate::tables::{OrdMap, State};
 
 /// The derived indexes of the configuration.
@@ -16,8 +17,9 @@ pub struct ConfigIndex {
     pub tokens: OrdMap<([u8; 32], TenantId, String), ()>,
     /// The owner and key of the resource that holds each cluster-wide unique value, by resource type.
     pub claims: OrdMap<(Kind, String), (TenantId, String)>,
-    /// The references between resources, as (owner, target, referrer).
+    /// The references between resources, as (owner, target, referrer), except for those of subscriptions.
     pub references: OrdMap<(TenantId, Reference, Reference), ()>,
+    pub(super) subscriptions: SubscriptionIndex,
     /// The customers of each reseller, by the reseller's name.
     pub customers: OrdMap<(String, TenantId), ()>,
     /// The invoices and credit notes, by tenant, time of issue and number.
@@ -64,7 +66,7 @@ impl Common {
         self.index.by_name = self.config.tenants.keys().map(|(id, name)| (name.clone(), *id)).collect();
         for &kind in Kind::ALL {
             for ((tenant, _), one) in &self.config.table(kind).clone() {
-                self.index_references(*tenant, &**one);
+                self.index_references(*tenant, one);
                 self.index_logins(*tenant, None, Some(&**one));
             }
         }
@@ -85,7 +87,16 @@ impl Common {
         self.config.owned_by(T::KIND, tenant).map(|one| one.typed())
     }
 
-    /// The tenant's resources that refer to `to`.
+    /// The subscriptions to an extension or a mailbox, and those of its phones.
+    pub fn subscriptions_with<'a>(
+        &'a self,
+        tenant: TenantId,
+        number: &'a str,
+    ) -> impl Iterator<Item = &'a Subscription> {
+        self.index.subscriptions.with(tenant, number)
+    }
+
+    /// The tenant's resources that refer to `to`, except for [subscriptions](Common::subscriptions_with).
     pub fn referring_to<'a>(
         &'a self,
         tenant: TenantId,
@@ -121,7 +132,7 @@ impl Common {
         if kind == Kind::Tenant {
             self.index.by_name.insert(key.clone(), tenant);
         }
-        self.index_references(tenant, &*now);
+        self.index_references(tenant, &now);
         self.config.table_mut(kind).insert((tenant, key), now);
         former
     }
@@ -141,6 +152,10 @@ impl Common {
     fn take_row(&mut self, kind: Kind, tenant: TenantId, key: &str) -> Option<Arc<DynResource>> {
         let former = self.config.table_mut(kind).remove(&(tenant, key.to_owned()))?;
         self.index.usage.remove(tenant, &*former);
+        if let Some(subscription) = former.downcast::<Subscription>() {
+            self.index.subscriptions.remove(tenant, subscription);
+            return Some(former);
+        }
         self.index.pbx_networks.remove(former.source_networks());
         self.index.trunks.remove(&*former);
         if kind == Kind::Tenant {
@@ -171,8 +186,12 @@ impl Common {
         Some(former)
     }
 
-    fn index_references(&mut self, tenant: TenantId, one: &DynResource) {
+    fn index_references(&mut self, tenant: TenantId, row: &Arc<DynResource>) {
+        let one = &**row;
         self.index.usage.add(tenant, one);
+        if let Ok(subscription) = (Arc::clone(row) as Arc<dyn Any + Send + Sync>).downcast() {
+            return self.index.subscriptions.add(tenant, &subscription);
+        }
         self.index.pbx_networks.add(tenant, one.key(), one.source_networks());
         self.index.trunks.add(one);
         if let Some(claim) = one.claim() {

@@ -72,7 +72,7 @@ pub use crate::recordings::recording::{
     RecordedGreeting, Recording, RecordingMode, RecordingQuota, StoredAudio,
 };
 pub use crate::registrations::SipProxy;
-pub use crate::registrations::subscription::{EventPackage, Subscription};
+pub use crate::registrations::subscription::{EventPackage, Subscription, SubscriptionFields};
 pub use crate::ring_groups::group::{RingGroup, RingGroupMember, RingOverflow, RingStrategy};
 pub use crate::shares::DefaultShare;
 pub use crate::sms::{SmsGateway, SmsGatewayKind, SmsOptOut, SmsRate};

@@ -17,6 +17,10 @@ impl Common {
                 rows.insert(key.clone(), row.into());
             }
         }
+        self.index.subscriptions = Default::default();
+        for row in config.watches.keys() {
+            config.watches.get_shared(row).iter().for_each(|one| self.index.subscriptions.add(row.0, one));
+        }
         if by_ms >= 0 {
             return;
         }

@@ -6,6 +6,7 @@ use crate::alerts::AlertKind;
 use crate::billing::money::Money;
 use crate::command::{Command, IdempotencyKey, IntegrationAction, Principal};
 use crate::commerce::Probation;
+use crate::config::SubscriptionFields;
 use crate::config::*;
 use crate::event::EventKind;
 use crate::fixture::*;
@@ -113,13 +114,13 @@ fn a_share_without_room_takes_no_row_and_emits_an_event() {
     let acme = |resource: AnyResource| configure(vec![ConfigChange::put("acme", resource)]);
     let (ann, later) = (String::from("101"), ClusterTime(u64::from(u32::MAX)));
     let recording = Recording { id: "r".into(), ..Default::default() };
-    let blf = Subscription {
+    let blf = Subscription::from(SubscriptionFields {
         id: "s".into(),
         by: ann.clone(),
         of: "102".into(),
         until: later,
         ..Default::default()
-    };
+    });
     let (calls, by, to) = (ann.clone(), ann.clone(), ScheduledTarget::WakeUp);
     let wake_up = ScheduledCall { id: "w".into(), calls, by, to, at: later, ..Default::default() };
     let conversation = ConversationKey::Direct(ann.clone(), "102".into());

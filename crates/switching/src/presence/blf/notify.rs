@@ -58,18 +58,18 @@ pub fn build_notify(
         0 => "terminated;reason=timeout".to_owned(),
         left_s => format!("active;expires={left_s}"),
     };
-    let extension_key = (tenant, subscription.of.clone());
+    let extension_key = (tenant, subscription.of().to_owned());
     let is_dnd =
-        view.extension(tenant, &subscription.of).is_some_and(|extension| extension.is_dnd(view.time, ""));
+        view.extension(tenant, subscription.of()).is_some_and(|extension| extension.is_dnd(view.time, ""));
     let (event, kind, body) = match subscription.package {
         EventPackage::Dialog => {
             // A code that the tenant has changed since the SUBSCRIBE is unlit.
-            let is_lit = settings::blf_state(view, tenant, &subscription.of, &subscription.code)
-                .or((!subscription.code.is_empty()).then_some(false));
+            let is_lit = settings::blf_state(view, tenant, subscription.of(), subscription.code())
+                .or((!subscription.code().is_empty()).then_some(false));
             let blf_fields =
-                is_lit.map_or((subscription.of.as_str(), is_dnd), |is_lit| (&subscription.code, is_lit));
+                is_lit.map_or((subscription.of(), is_dnd), |is_lit| (subscription.code(), is_lit));
             let legs = busy.legs(view, &extension_key).filter(|_| is_lit.is_none());
-            let parked = feature_codes::dialled_slot(view, tenant, &subscription.code)
+            let parked = feature_codes::dialled_slot(view, tenant, subscription.code())
                 .and_then(|slot| feature_codes::parked_call(view, tenant, slot));
             let dialogs = match parked {
                 Some(call) => bodies::parked_dialog(view, domain, call),
@@ -82,47 +82,47 @@ pub fn build_notify(
             )
         }
         EventPackage::Presence => {
-            let is_available = is_reachable(view, tenant, &subscription.of);
+            let is_available = is_reachable(view, tenant, subscription.of());
             let is_connected = busy.legs(view, &extension_key).any(|leg| is_connected(view, leg));
             let is_available = is_available && !is_dnd;
             match subscription.takes_xpidf {
                 true => (
                     "presence",
                     bodies::XPIDF,
-                    bodies::xpidf(domain, &subscription.of, is_available, is_connected),
+                    bodies::xpidf(domain, subscription.of(), is_available, is_connected),
                 ),
                 false => (
                     "presence",
                     bodies::PIDF,
-                    bodies::pidf(domain, &subscription.of, is_available, is_connected),
+                    bodies::pidf(domain, subscription.of(), is_available, is_connected),
                 ),
             }
         }
-        EventPackage::Features => feature_keys::notification(view, tenant, &subscription.of)?,
+        EventPackage::Features => feature_keys::notification(view, tenant, subscription.of())?,
         EventPackage::Messages => (
             "message-summary",
             "application/simple-message-summary",
-            bodies::messages(view, tenant, domain, &subscription.by, &subscription.of),
+            bodies::messages(view, tenant, domain, subscription.by(), subscription.of()),
         ),
     };
-    let event = match subscription.event_id.as_str() {
+    let event = match subscription.event_id() {
         "" => event.to_owned(),
         id => format!("{event};id={id}"),
     };
     // A fresh dialog ID of this node makes the branch unique.
     let branch = DialogId::from(ctx.generate_leg_id()).branch(cseq, "");
     let tandem_sip::dialog::Target { request_uri, routes, .. } =
-        tandem_sip::dialog::Target::of(&subscription.contact, routes);
+        tandem_sip::dialog::Target::of(subscription.contact(), routes);
     let request = RequestBuilder::new(Method::Notify, &request_uri).via(
         to_sip(flow.transport).name(),
         &sent_by,
         &branch,
     );
     let request = routes.iter().fold(request, |request, hop| request.header(Header::Route, hop));
-    let local = format!("{};tag={}", subscription.local, subscription.id);
+    let local = format!("{};tag={}", subscription.local(), subscription.id());
     let message = request
         .max_forwards(70)
-        .dialog_headers(&local, &subscription.remote, &subscription.call_id, cseq)
+        .dialog_headers(&local, subscription.remote(), subscription.call_id(), cseq)
         .header(Header::Contact, &contact(view, subscription, &flow))
         .header(Header::Event, &event)
         .header(Header::SubscriptionState, &state)
@@ -135,8 +135,8 @@ pub fn build_notify(
 
 /// Tandem's Contact in a subscription's dialog.
 pub(crate) fn contact(state: &State, subscription: &Subscription, flow: &Flow) -> String {
-    let (user, sent_by) = (&subscription.of, routing::sent_by(state, flow));
-    crate::endpoint::contact::of_dialog(user, &sent_by, flow.transport, &subscription.contact)
+    let (user, sent_by) = (subscription.of(), routing::sent_by(state, flow));
+    crate::endpoint::contact::of_dialog(user, &sent_by, flow.transport, subscription.contact())
 }
 
 /// The flow and the routes of a NOTIFY. The subscription's own are as old as its last refresh, so the same phone's
@@ -160,12 +160,12 @@ pub(super) fn binding_of<'a>(
     subscription: &Subscription,
 ) -> Option<&'a Binding> {
     let host_port = |uri: &str| Uri::parse(uri).ok().map(|uri| (uri.host.to_ascii_lowercase(), uri.port));
-    let there = host_port(&subscription.contact);
-    let source = subscription.source.parse::<std::net::IpAddr>().ok();
+    let there = host_port(subscription.contact());
+    let source = subscription.source().parse::<std::net::IpAddr>().ok();
     let was_registered =
         subscription.path.as_ref().is_none_or(|own| own.is_registered && own.routes.is_empty());
     let bound = || {
-        let all = state.registrations.bindings_of(tenant, &subscription.by);
+        let all = state.registrations.bindings_of(tenant, subscription.by());
         all.filter(move |binding| was_registered || Some(binding.spec.flow.remote.ip()) == source)
     };
     let same = bound()

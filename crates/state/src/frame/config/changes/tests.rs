@@ -211,7 +211,12 @@ fn voicemail_and_its_files_are_kept_until_the_extension_is_removed() {
 #[test]
 fn from_version_6_on_a_phones_subscription_is_not_audited_and_changes_no_tenant() {
     let published = |version| {
-        let blf = Subscription { id: "w".into(), by: "101".into(), of: "102".into(), ..Default::default() };
+        let blf = Subscription::from(SubscriptionFields {
+            id: "w".into(),
+            by: "101".into(),
+            of: "102".into(),
+            ..Default::default()
+        });
         let mut state = started().at_version(version);
         let changes = [ConfigChange::put("acme", blf), ConfigChange::remove::<Subscription>("acme", "w")];
         let mut count = 0;
