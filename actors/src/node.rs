@@ -126,7 +126,7 @@ impl LocalNode {
 pub(crate) async fn detect_freezes(node: Arc<LocalNode>) {
     loop {
         node.now();
-        tokio::time::sleep(CLOCK_INTERVAL).await;
+        node.cluster.polls().pause(CLOCK_INTERVAL).await;
     }
 }
 

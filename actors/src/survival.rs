@@ -66,7 +66,7 @@ impl LoneSide {
 pub(crate) async fn serve(cluster: Cluster) {
     let mut is_active = false;
     loop {
-        let (next, view) = (tokio::time::Instant::now() + ROUND, cluster.view());
+        let (next, view) = (cluster.polls().next(ROUND), cluster.view());
         let may_be_called_back = view.emergency.calls().all().next().is_some();
         let is_wanted = (view.survival.is_allowed() || may_be_called_back) && !cluster.lease().holds();
         let peers = if is_wanted { ask_peers(&cluster, &view).await } else { PublicPeers::default() };

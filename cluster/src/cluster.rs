@@ -80,6 +80,11 @@ impl Cluster {
         &self.running.node
     }
 
+    /// The times at which this node's loops poll.
+    pub fn polls(&self) -> crate::Polls {
+        self.node().polls
+    }
+
     /// The cluster's id.
     pub fn cluster_id(&self) -> ClusterId {
         self.node().identity.cluster

@@ -140,7 +140,7 @@ pub(crate) async fn run(node: Arc<Node>) {
     let (mut decision, mut last_fault) = (Decision::default(), String::new());
     let (lease, mut lost) = (node.lease(), LostLeases::default());
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        node.polls.pause(POLL_INTERVAL).await;
         node.fitness.faults().is_disk_too_slow =
             lost.observe(node.health.state().0 == StorageState::Slow, lease.holds());
         let fault = node.fitness.fault();

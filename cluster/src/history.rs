@@ -34,7 +34,7 @@ pub(crate) async fn run(node: Arc<Node>) {
         node.archive.set_lost(&node.notes.get().lost_records);
         publish(&node, (failures >= FAILURES_MAX).then_some(&why));
         let Some(gap) = node.archive.next_gap() else {
-            tokio::time::sleep(PAUSE).await;
+            node.polls.pause(PAUSE).await;
             continue;
         };
         match fill_one_file(&node, &peers, gap).await {

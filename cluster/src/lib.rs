@@ -22,6 +22,7 @@ mod leadership;
 mod legacy;
 mod membership;
 mod node;
+mod polls;
 mod proposals;
 mod raft;
 mod recovery;
@@ -62,6 +63,7 @@ pub use membership::invitation::{invited_node, invited_role, inviting_addresses,
 pub use membership::lost::LostNodeStatus;
 pub use membership::setup::{InitError, Initialised, JoinError, Joined, cluster_of, init, init_with, join};
 pub use membership::version_hold::MemberVersion;
+pub use polls::Polls;
 pub use proposals::propose::for_client;
 pub use recovery::backup::fill::fill_history;
 pub use recovery::backup::losses::{Inventory, Loss};

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::FutureExt as _;
 use openraft::{RaftMetrics, ReadPolicy};
 use tandem_state::{NodeId, NodeRecord};
 use tandem_storage::archive::Archive;
@@ -55,6 +56,7 @@ pub(crate) struct Node {
     /// The record that this node announces about itself.
     pub(crate) record: NodeRecord,
     pub(crate) timing: Timing,
+    pub(crate) polls: crate::Polls,
     /// The data directory.
     pub(crate) data: PathBuf,
     pub(crate) public_url: String,
@@ -244,13 +246,17 @@ impl Node {
     }
 
     /// Waits for Raft's server metrics channel to close, which it does when Raft exits. On a follower they change with
-    /// each append, so this task pauses after a change.
+    /// each append, so a task polls them. The caller may be a thread that nothing else wakes.
     async fn raft_failed(&self) -> String {
         use openraft::async_runtime::WatchReceiver;
-        let mut server = self.raft().server_metrics();
-        while server.changed().await.is_ok() {
-            tokio::time::sleep(Duration::from_millis(250)).await;
-        }
+        let (mut server, polls) = (self.raft().server_metrics(), self.polls);
+        let mut watcher = tokio::task::JoinSet::new();
+        watcher.spawn(async move {
+            while server.changed().now_or_never().is_none_or(|changed| changed.is_ok()) {
+                polls.pause(Duration::from_millis(200)).await;
+            }
+        });
+        watcher.join_next().await;
         if self.stopping() || self.has_left_raft() {
             std::future::pending::<()>().await;
         }
@@ -338,6 +344,6 @@ pub(crate) async fn sync_addresses(node: Arc<Node>) {
         if applied.changed().await.is_err() {
             return;
         }
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        node.polls.pause(Duration::from_millis(100)).await;
     }
 }

@@ -29,7 +29,7 @@ pub(super) async fn serve(cluster: Cluster, data: PathBuf) {
             }
             (resolved, refreshed) = (hosts, Instant::now());
         }
-        tokio::time::sleep(SCAN_INTERVAL).await;
+        cluster.polls().pause(SCAN_INTERVAL).await;
         if let Some(table) = last_known::changed()
             && let Err(error) = store(&data.join(FILE), &table).await
         {

@@ -108,7 +108,7 @@ pub(super) async fn name_nodes(cluster: Cluster) {
         let sample = changes::Sample::of(&cluster);
         sample.log_changes_since(&before);
         before = sample;
-        tokio::time::sleep(REFRESH_INTERVAL).await;
+        cluster.polls().pause(REFRESH_INTERVAL).await;
     }
 }
 

@@ -46,7 +46,7 @@ async fn watch_links(cluster: Cluster, config: Config) {
                 cluster.set_link_fault(links.fault(&interfaces));
             }
         }
-        tokio::time::sleep(LINK_INTERVAL).await;
+        cluster.polls().pause(LINK_INTERVAL).await;
     }
 }
 

@@ -64,7 +64,7 @@ fn await_response(path: &Path) -> Option<Response> {
 /// The service that answers requests.
 pub(super) async fn serve(cluster: Cluster, data: PathBuf) {
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        cluster.polls().pause(POLL_INTERVAL).await;
         let Ok(mut files) = tokio::fs::read_dir(data.join(FOLDER)).await else { continue };
         while let Ok(Some(file)) = files.next_entry().await {
             let path = file.path();

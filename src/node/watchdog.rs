@@ -199,7 +199,7 @@ impl WatchdogLink {
             }
             tokio::select! {
                 changed = wanted.changed() => if changed.is_err() { return },
-                () = tokio::time::sleep(REPORT_INTERVAL) => {}
+                () = self.cluster.polls().pause(REPORT_INTERVAL) => {}
             }
         }
     }

@@ -13,7 +13,7 @@ const INTERVAL: Duration = Duration::from_millis(250);
 pub(crate) async fn serve(calls: Arc<Calls>) {
     let (cluster, mut ids) = (&calls.node.cluster, BTreeSet::new());
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        cluster.polls().pause(INTERVAL).await;
         ids.extend(cluster.unreported_emergency_calls().iter().map(|call| call.id));
         let cdr_of = |id| calls.call(id)?.with(|call| provisional_cdr(call, cluster.now()));
         let cdrs = Vec::from_iter(ids.into_iter().filter_map(cdr_of));

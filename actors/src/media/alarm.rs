@@ -35,7 +35,7 @@ pub(crate) async fn serve((cluster, engine): (Cluster, Engine)) {
         metrics::counter!("tandem_rtp_batch_pauses_total").absolute(rtp.pauses);
         metrics::gauge!("tandem_cpu_steal_ratio").set(steal_percent as f64 / 100.0);
         was_raised = publish(&cluster, (&late, &steal), was_raised);
-        tokio::time::sleep(SAMPLE_INTERVAL).await;
+        cluster.polls().pause(SAMPLE_INTERVAL).await;
     }
 }
 

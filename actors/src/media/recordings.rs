@@ -417,7 +417,7 @@ fn name_of(tenant: TenantId, taken: &StoredAudio) -> String {
 /// The service that commits recordings left behind by other nodes, by a previous process or by a failed attempt.
 pub(crate) async fn serve(recordings: Arc<Recordings>) {
     loop {
-        tokio::time::sleep(SCAN_INTERVAL).await;
+        recordings.node.cluster.polls().pause(SCAN_INTERVAL).await;
         lock(&recordings.names).expire(Instant::now());
         if !recordings.node.lease.holds() {
             continue;

@@ -30,7 +30,7 @@ pub(crate) async fn serve((cluster, admission): (Cluster, Arc<Admission>)) {
             _ => {}
         }
         cluster.warn(OVERLOAD_CHECK, summary.into_iter(), REMEDY);
-        tokio::time::sleep(SAMPLE_INTERVAL).await;
+        cluster.polls().pause(SAMPLE_INTERVAL).await;
     }
 }
 

@@ -125,6 +125,6 @@ pub(crate) async fn serve(node: Arc<LocalNode>, service: ServiceAddresses) {
                 }
             }
         }
-        tokio::time::sleep(ANNOUNCE_INTERVAL).await;
+        node.cluster.polls().pause(ANNOUNCE_INTERVAL).await;
     }
 }

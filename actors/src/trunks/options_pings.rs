@@ -64,7 +64,7 @@ pub(crate) async fn serve(pings: Arc<TrunkPings>) {
     pings.client.node.cluster.until_reach(tandem_cluster::Reach::Everything).await;
     let mut last_ping: HashMap<String, Instant> = HashMap::new();
     loop {
-        tokio::time::sleep(SCAN_INTERVAL).await;
+        pings.client.node.cluster.polls().pause(SCAN_INTERVAL).await;
         let view = pings.client.node.cluster.view();
         let all = view.all_of::<Trunk>(TenantId::PROVIDER);
         let trunks: Vec<&Trunk> = all.filter(|trunk| trunk.is_in_service(&view)).collect();

@@ -53,7 +53,7 @@ pub(crate) async fn serve(node: Arc<LocalNode>, cache: Arc<RateDeckCache>) {
         // The log line's alert ends with its hold time, but calls are rated wrongly until the file loads.
         failed.retain(|file| wanted.contains(file));
         node.cluster.alert_board().set("rate decks", (!failed.is_empty()).then(|| unloaded(&node)));
-        tokio::time::sleep(SCAN_INTERVAL).await;
+        node.cluster.polls().pause(SCAN_INTERVAL).await;
     }
 }
 

@@ -57,7 +57,7 @@ pub(crate) async fn serve(registrations: Arc<TrunkRegistrations>) {
     let (client, mut held, mut kept_alive) = (&registrations.client, Held::default(), Instant::now());
     client.node.cluster.until_reach(tandem_cluster::Reach::Everything).await;
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        client.node.cluster.polls().pause(POLL_INTERVAL).await;
         let view = client.node.cluster.view();
         held.run_round(client, &client.env.context(&view), registrations.take_responses());
         if kept_alive.elapsed() >= connections::KEEP_ALIVE_INTERVAL {

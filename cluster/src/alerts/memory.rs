@@ -78,7 +78,7 @@ pub(crate) async fn keep(node: Arc<Node>) {
     let version = |node: &Node| (encode(&Memory::brief(node)), node.shared.alerts.sent().version());
     let mut stored = version(&node);
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        node.polls.pause(INTERVAL).await;
         let (current, node) = (version(&node), Arc::clone(&node));
         // A disk that fails has an alert of its own.
         if current != stored && matches!(tokio::task::spawn_blocking(move || store(&node)).await, Ok(Ok(())))

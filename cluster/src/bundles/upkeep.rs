@@ -97,7 +97,7 @@ fn on_nodes(view: &State, key: BundleKey) -> Option<&BundleContents> {
 
 pub(crate) async fn run(node: Arc<Node>) {
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        node.polls.pause(INTERVAL).await;
         let own = Arc::clone(&node);
         let due = blocking(move || own.arrange_bundles().map(|()| own.due_fetches())).await;
         node.publish_bundles(due.as_ref().err());

@@ -159,6 +159,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let node = Arc::new(Node {
         record,
         timing: config.timing,
+        polls: crate::Polls::from_now(),
         data: config.data,
         public_url: config.public_url.unwrap_or(config.api_url),
         shared: Arc::clone(&shared),
@@ -398,9 +399,9 @@ fn raft_config(cluster_name: String, node: u64, timing: Timing) -> Config {
     Config {
         cluster_name,
         heartbeat_interval: ms(timing.heartbeat),
-        election_timeout_min: ms(timing.election_min),
         // An append also serves as a heartbeat.
         heartbeat_min_interval: Some(ms(timing.heartbeat / 2)),
+        election_timeout_min: ms(timing.election_min),
         election_timeout_max: ms(timing.election_max),
         // Installing a snapshot may have to fetch archive records first.
         install_snapshot_timeout: 600_000,

@@ -75,7 +75,7 @@ pub(crate) async fn run(node: Arc<Node>) {
     let mut rest = SCAN_INTERVAL;
     let mut members = Vec::new();
     loop {
-        tokio::time::sleep(rest).await;
+        node.polls.pause(rest).await;
         let view = node.shared.view.load_full();
         let former = std::mem::replace(&mut members, Vec::from_iter(view.nodes.records().keys().copied()));
         // A restore has removed the other nodes before the start.

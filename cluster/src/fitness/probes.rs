@@ -12,7 +12,7 @@ use futures_util::future::join_all;
 use tandem_encoding::Record;
 use tandem_state::NodeId;
 use tokio::net::UdpSocket;
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
 use crate::cluster::Cluster;
 use crate::node::Node;
@@ -121,7 +121,7 @@ impl Cluster {
     pub async fn probe_peers_publicly(&self) {
         let mut records = Records::new();
         loop {
-            let next = Instant::now() + ROUND;
+            let next = self.polls().next(ROUND);
             round(self.node(), &mut records).await;
             tokio::time::sleep_until(next).await;
         }

@@ -116,7 +116,7 @@ pub(crate) async fn compare_regularly(node: Arc<Node>) {
     let (mut members, mut last) = (Vec::new(), Instant::now());
     let mut due = last + INTERVAL;
     loop {
-        tokio::time::sleep(Duration::from_secs(1)).await;
+        node.polls.pause(Duration::from_secs(1)).await;
         if node.leader_hint() != Some(node.id()) {
             members.clear();
             continue;

@@ -25,6 +25,7 @@ use crate::rpc::Method;
 const CHOSEN_WAIT: Duration = Duration::from_millis(60);
 /// The timeout for sending a report or a ping to another voter. After it, the ordinary election has begun.
 const REPORT_TIMEOUT: Duration = Duration::from_millis(300);
+const LEADER_POLL: Duration = Duration::from_millis(100);
 /// How often a follower makes sure of its connections to the other voters.
 const CONNECT_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -88,6 +89,9 @@ pub(crate) async fn watch(node: Arc<Node>) {
             () = node.until_leader_changes(followed_leader) => continue,
             () = keep_voters_connected(&node) => {}
         }
+        if node.followed_leader() != Some(followed_leader) {
+            continue;
+        }
         tracing::info!(node = %leader, "the leader closed its connections and refuses new ones");
         node.report_leader_loss(leader, vote).await;
         node.until_leader_changes(followed_leader).await;
@@ -101,7 +105,7 @@ async fn keep_voters_connected(node: &Node) {
         let voters: Vec<u64> = node.shared.membership.load().membership().voter_ids().collect();
         let others = voters.into_iter().map(NodeId).filter(|id| *id != node.id());
         others.for_each(|other| node.peers.keep_connected(other));
-        tokio::time::sleep(CONNECT_INTERVAL).await;
+        node.polls.pause(CONNECT_INTERVAL).await;
     }
 }
 
@@ -175,13 +179,10 @@ impl Node {
         }
     }
 
-    /// Waits until the leader or its vote changes.
+    /// Waits until the leader or its vote changes. It polls, because Raft's metrics change with each append.
     async fn until_leader_changes(&self, followed_leader: (NodeId, Vote)) {
-        let mut metrics = self.raft().server_metrics();
         while self.followed_leader() == Some(followed_leader) {
-            if metrics.changed().await.is_err() {
-                std::future::pending::<()>().await;
-            }
+            self.polls.pause(LEADER_POLL).await;
         }
     }
 

@@ -212,7 +212,7 @@ pub(crate) async fn run(node: Arc<Node>) {
     let mut raised = None;
     let mut tenure = Tenure::default();
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        node.polls.pause(POLL_INTERVAL).await;
         if node.leader_hint() != Some(node.id()) {
             ticked = Instant::now();
             tenure.reset();

@@ -326,7 +326,7 @@ pub(crate) async fn run(node: Arc<Node>) {
             tokio::spawn(send_command(Arc::clone(&node), command));
         }
         tokio::select! {
-            () = tokio::time::sleep(due.wait) => {}
+            () = node.polls.pause(due.wait) => {}
             () = node.shared.leases.wake.notified() => {}
         }
     }

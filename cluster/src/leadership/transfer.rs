@@ -27,7 +27,7 @@ pub(super) const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 pub(crate) async fn run(node: Arc<Node>) {
     let mut clocks_checked = Instant::now();
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        node.polls.pause(POLL_INTERVAL).await;
         if node.leader_hint() != Some(node.id()) {
             continue;
         }

@@ -31,6 +31,6 @@ pub(crate) async fn run(node: Arc<Node>) {
             sleep_ms = next.into_values().min().map_or(SLEEP_MS_MAX, |end| end.since_ms(now));
         }
         checked = now;
-        tokio::time::sleep(Duration::from_millis(sleep_ms.max(SLEEP_MS_MIN))).await;
+        node.polls.pause(Duration::from_millis(sleep_ms.max(SLEEP_MS_MIN))).await;
     }
 }

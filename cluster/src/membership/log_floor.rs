@@ -42,6 +42,6 @@ pub(crate) async fn keep(node: Arc<Node>, log: crate::raft::log::Log) {
                 stored = floor;
             }
         }
-        tokio::time::sleep(INTERVAL).await;
+        node.polls.pause(INTERVAL).await;
     }
 }

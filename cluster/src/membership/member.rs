@@ -168,7 +168,7 @@ pub(crate) async fn maintain_membership(node: Arc<Node>) {
     const POLL_INTERVAL: Duration = Duration::from_millis(200);
     const RETRY_DELAY: Duration = Duration::from_secs(2);
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        node.polls.pause(POLL_INTERVAL).await;
         if node.leader_hint() == Some(node.id()) && !node.reconcile_members().await {
             tokio::time::sleep(RETRY_DELAY).await;
         }

@@ -71,7 +71,7 @@ pub(crate) async fn learn_from_peers(node: Arc<Node>) {
     const TIMEOUT: Duration = Duration::from_secs(5);
     let mut answered = BTreeSet::new();
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        node.polls.pause(POLL_INTERVAL).await;
         if legacy::keeps_names_local(&node.shared.view.load()) {
             continue;
         }

@@ -65,16 +65,12 @@ impl Node {
 /// Fetches the active key from peers if this node lacks it, as it does after joining during a rotation.
 pub(crate) async fn fetch_missing_keys(node: Arc<Node>) {
     const POLL_INTERVAL: Duration = Duration::from_secs(1);
-    let mut applied = node.shared.applied.subscribe();
     loop {
         let in_use = node.shared.view.load().nodes.cluster_key();
         if let Some(id) = in_use.filter(|id| !node.secrets.has(*id)) {
             fetch(&node, id).await;
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
-        if applied.changed().await.is_err() {
-            return;
-        }
+        node.polls.pause(POLL_INTERVAL).await;
     }
 }
 

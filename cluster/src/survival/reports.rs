@@ -20,7 +20,7 @@ const COMMANDS_MAX: usize = 100;
 
 pub(crate) async fn run(node: Arc<Node>) {
     for round in (0_u64..).take_while(|_| node.identity.role == Role::Full) {
-        tokio::time::sleep(ROUND).await;
+        node.polls.pause(ROUND).await;
         await_lease(&node).await;
         let reservations = node.survival.machine().survivor.missing_reservations(&node.shared.view.load());
         propose_all(&node, [missing_bindings(&node), reservations].concat()).await;

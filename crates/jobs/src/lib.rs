@@ -87,7 +87,7 @@ impl Service {
             };
             Box::pin(async move {
                 cluster.until_reach(reach).await;
-                runner::run(job, move || runs_leader_jobs(&cluster), alert).await
+                runner::run(job, cluster.polls(), move || runs_leader_jobs(&cluster), alert).await
             })
         };
         Service { name: J::NAME, start: Box::new(start) }

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::stream::{self, BoxStream, StreamExt};
+use tandem_cluster::Polls;
 use tandem_integrations::RemoteError;
 use tandem_state::TenantId;
 use tokio::task::{Id, JoinError, JoinSet};
@@ -117,7 +118,12 @@ struct Runner<J: Job> {
 
 /// Runs a job for ever. Dropping the future cancels its tasks. After each round, `alert` gets the error of a task that
 /// keeps failing.
-pub async fn run<J: Job>(job: Arc<J>, is_leader: impl Fn() -> bool, alert: impl Fn(Option<&str>)) {
+pub async fn run<J: Job>(
+    job: Arc<J>,
+    polls: Polls,
+    is_leader: impl Fn() -> bool,
+    alert: impl Fn(Option<&str>),
+) {
     let mut wakeups = job.wakeups().fuse();
     let mut runner = Runner::<J> {
         job,
@@ -128,7 +134,7 @@ pub async fn run<J: Job>(job: Arc<J>, is_leader: impl Fn() -> bool, alert: impl 
         finished: BTreeMap::new(),
         last_start: BTreeMap::new(),
         starts: 0,
-        next_round: Instant::now() + J::INTERVAL,
+        next_round: polls.next(J::INTERVAL),
     };
     // The series start at 0, so that an alert sees the first failure as an increase.
     ["ok", "error"].into_iter().for_each(|result| count(J::NAME, result, 0));
@@ -136,7 +142,7 @@ pub async fn run<J: Job>(job: Arc<J>, is_leader: impl Fn() -> bool, alert: impl 
         tokio::select! {
             Some(joined) = runner.tasks.join_next_with_id() => runner.finish(joined),
             Some(()) = wakeups.next() => {}
-            () = tokio::time::sleep_until(runner.next_round) => runner.next_round = Instant::now() + J::INTERVAL,
+            () = tokio::time::sleep_until(runner.next_round) => runner.next_round = polls.next(J::INTERVAL),
         }
         while let Some(joined) = runner.tasks.try_join_next_with_id() {
             runner.finish(joined);

@@ -187,11 +187,11 @@ impl Follower {
             self.cluster.warn("client certificates", faults.into_iter(), trunks::ADVICE);
             let known = view.certificates.by_name().clone();
             drop(view);
-            sleep(FOLLOW_INTERVAL).await;
+            self.cluster.polls().pause(FOLLOW_INTERVAL).await;
             while since.elapsed() < REVIEW_INTERVAL
                 && known.ptr_eq(self.cluster.view().certificates.by_name())
             {
-                sleep(FOLLOW_INTERVAL).await;
+                self.cluster.polls().pause(FOLLOW_INTERVAL).await;
             }
         }
     }

@@ -52,7 +52,12 @@ impl Scripted {
             is_leader: AtomicBool::new(true),
         });
         let shared_job = Arc::clone(&job);
-        tokio::spawn(run(Arc::clone(&job), move || shared_job.is_leader.load(Ordering::SeqCst), |_| ()));
+        tokio::spawn(run(
+            Arc::clone(&job),
+            Polls::from_now(),
+            move || shared_job.is_leader.load(Ordering::SeqCst),
+            |_| (),
+        ));
         job
     }
 
@@ -135,7 +140,7 @@ impl Job for Shared {
 impl Shared {
     fn start(keys: impl IntoIterator<Item = (u8, u8, u64)>) -> Arc<Shared> {
         let job = Arc::new(Shared { keys: Mutex::new(keys.into_iter().collect()), starts: Mutex::default() });
-        tokio::spawn(run(Arc::clone(&job), || true, |_| ()));
+        tokio::spawn(run(Arc::clone(&job), Polls::from_now(), || true, |_| ()));
         job
     }
 
