@@ -1,6 +1,6 @@
 #!/bin/sh
 # Asterisk, for tests/asterisk/run. Debian 12 has none, so this unpacks that of Debian 11, with its libraries, from the
-# same archive. It runs in a chroot. Only `make chaos` needs it.
+# same archive. It runs in a chroot. Only `make chaos` and `make bench` need it.
 set -eu
 "$(dirname "$0")/apt.sh" mmdebstrap=mmdebstrap debian-archive-keyring=- iproute2=ip nftables=nft openssl=openssl \
     dnsmasq-base=dnsmasq
