@@ -12,6 +12,7 @@ pub mod line_test;
 mod ports;
 mod rtcp_tap;
 mod session;
+mod spares;
 mod worker;
 
 use std::collections::HashMap;
@@ -49,6 +50,8 @@ pub type EventReceiver = mpsc::Receiver<Event>;
 const COOL_DOWN: Duration = Duration::from_secs(5);
 /// Capacity of the event queue.
 const EVENTS_MAX: usize = 4096;
+/// The random octets of a [`StreamSeed`].
+const SEED_LEN: usize = 10;
 
 /// The configuration of a node's media engine.
 #[derive(Debug, Clone)]
@@ -189,6 +192,7 @@ impl Engine {
         let rtcp_tap = Arc::new(RtcpTap::default());
         let context = worker::WorkerContext {
             rtcp_tap: Arc::clone(&rtcp_tap),
+            first_port: *config.ports.start(),
             handshakes,
             clock: Arc::clone(&clock),
             ports: Arc::clone(&ports),
@@ -230,16 +234,16 @@ impl Engine {
         if ends > ENDS_MAX {
             return Err(OpenError::TooManyEnds);
         }
-        let sockets = self.shared.bind_ends(ends, priority)?;
         let id = SessionId(self.shared.last_id.fetch_add(1, Ordering::Relaxed) + 1);
-        let locals = sockets.iter().map(|end| self.shared.advertised(end)).collect();
         let worker = self.shared.worker_for(id);
+        let sockets = self.shared.bind_ends(worker, ends, priority)?;
+        let locals = sockets.iter().map(|end| self.shared.advertised(end)).collect();
         let session = Arc::new(SessionShared::new(id, worker, locals, priority));
         lock(&self.shared.sessions).insert(id, Arc::clone(&session));
         self.shared.counters.sessions.fetch_add(1, Ordering::Relaxed);
-        let ends = sockets.into_iter().map(|sockets| (sockets, seed())).collect();
-        self.shared
-            .send_control(worker, Control::Open { session: Arc::clone(&session), ends, cname: random() });
+        let (cname, seeds) = cname_and_seeds(ends);
+        let ends = sockets.into_iter().zip(seeds).collect();
+        self.shared.send_control(worker, Control::Open { session: Arc::clone(&session), ends, cname });
         Ok(Session::new(session, Arc::clone(&self.shared)))
     }
 
@@ -297,16 +301,26 @@ impl Engine {
 }
 
 impl EngineShared {
-    /// Allocates and binds a port pair.
-    fn bind_end(&self, priority: Priority) -> Result<EndSockets, OpenError> {
-        EndSockets::bind(&self.ports, priority, self.clock.monotonic_us())
+    /// Allocates a bound port pair for a session of this worker.
+    fn bind_end(&self, worker: usize, priority: Priority) -> Result<EndSockets, OpenError> {
+        EndSockets::for_worker(&self.ports, worker, priority, self.clock.monotonic_us())
+    }
+
+    /// Binds a port pair that no worker reads.
+    fn bind_unwatched(&self) -> Result<EndSockets, OpenError> {
+        EndSockets::bind(&self.ports, Priority::Ordinary, self.clock.monotonic_us())
     }
 
     /// Binds all ends or none: on failure, the ports already allocated are released.
-    fn bind_ends(&self, ends: usize, priority: Priority) -> Result<Vec<EndSockets>, OpenError> {
+    fn bind_ends(
+        &self,
+        worker: usize,
+        ends: usize,
+        priority: Priority,
+    ) -> Result<Vec<EndSockets>, OpenError> {
         let mut bound = Vec::with_capacity(ends);
         for _ in 0..ends {
-            match self.bind_end(priority) {
+            match self.bind_end(worker, priority) {
                 Ok(sockets) => bound.push(sockets),
                 Err(error) => {
                     self.release(bound);
@@ -318,12 +332,9 @@ impl EngineShared {
     }
 
     fn release(&self, bound: Vec<EndSockets>) {
-        let ports: Vec<u16> = bound.iter().map(EndSockets::port).collect();
-        // Close the sockets first, because the next user of a pair binds it immediately.
-        drop(bound);
         let now_us = self.clock.monotonic_us();
         let mut pool = lock(&self.ports);
-        ports.into_iter().for_each(|port| pool.release(now_us, port));
+        bound.into_iter().for_each(|sockets| pool.close(now_us, sockets));
     }
 
     fn advertised(&self, end: &EndSockets) -> std::net::SocketAddr {
@@ -363,9 +374,20 @@ fn random() -> u64 {
 }
 
 fn seed() -> StreamSeed {
-    let mut bytes = [0; 10];
+    let mut bytes = [0; SEED_LEN];
     getrandom::fill(&mut bytes).expect("getrandom does not fail after boot");
-    let [a, b, c, d, e, f, g, h, i, j] = bytes;
+    seed_from(bytes)
+}
+
+/// The random values of a new session, from one system call.
+fn cname_and_seeds(ends: usize) -> (u64, impl Iterator<Item = StreamSeed>) {
+    let mut bytes = vec![[0; SEED_LEN]; ends + 1];
+    getrandom::fill(bytes.as_flattened_mut()).expect("getrandom does not fail after boot");
+    let [cname @ .., _, _] = bytes.pop().unwrap_or_default();
+    (u64::from_be_bytes(cname), bytes.into_iter().map(seed_from))
+}
+
+fn seed_from([a, b, c, d, e, f, g, h, i, j]: [u8; SEED_LEN]) -> StreamSeed {
     StreamSeed {
         ssrc: u32::from_be_bytes([a, b, c, d]),
         // Start in the lower half: an early sequence wrap confuses old receivers and recorders.

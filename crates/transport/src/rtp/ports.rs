@@ -10,8 +10,11 @@ use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::net::{AddressFamily, SocketFlags, SocketType, sockopt};
+use rustix::process::{Resource, getrlimit};
 
+use super::spares::{KEEP_US, Spare, Spares};
 use super::{Engine, OpenError, lock};
 use crate::dscp::Dscp;
 
@@ -21,6 +24,12 @@ const TRIES: usize = 32;
 /// When no pair is free, a fifth of the cool-down suffices. Otherwise 10,000 ports would allow only 500 calls per
 /// second, however short the calls are.
 const SHORT_COOL_DOWN_DIVISOR: u64 = 5;
+
+/// Pairs are kept as spares only while all RTP sockets take less than this share of the open-files limit. It is the
+/// share of a node's calls, so spare pairs take nothing from connections and files.
+const FILES_PERCENT: u64 = 40;
+/// The most expired pairs that a worker closes at once.
+const EXPIRED_MAX: usize = 32;
 
 /// The address to bind to, and with dual stack the IPv6 address beside it.
 type Listen = (IpAddr, Option<Ipv6Addr>);
@@ -45,6 +54,12 @@ pub(super) struct PortPool {
     cool_down_us: u64,
     /// The last free pairs, which only emergency calls get.
     reserve: usize,
+    /// The unused pairs that are still bound. They are in neither of the queues.
+    spares: Spares,
+    /// The pairs of the range.
+    pairs: usize,
+    /// The most pairs that may be bound before spare ones are closed.
+    bound_max: usize,
 }
 
 /// The sockets of one port pair.
@@ -55,6 +70,9 @@ pub(super) struct EndSockets {
     /// With dual stack, the IPv6 sockets for RTP and RTCP.
     ipv6: Option<[UdpSocket; 2]>,
     port: u16,
+    dscp: Dscp,
+    /// They are in a worker's `epoll` set.
+    pub(super) is_watched: bool,
 }
 
 impl PortPool {
@@ -63,8 +81,11 @@ impl PortPool {
         let mut free: Vec<u16> = ports.filter(|port| port % 2 == 0 && *port != 0 && *port < last).collect();
         shuffle(&mut free, random);
         let cool_down_us = u64::try_from(cool_down.as_micros()).unwrap_or(u64::MAX);
-        let (dscp, cooling_down) = Default::default();
-        Self { listen, dscp, free: free.into(), cooling_down, cool_down_us, reserve: 0 }
+        let (dscp, cooling_down, spares) = Default::default();
+        let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX) / 100 * FILES_PERCENT;
+        let bound_max = usize::try_from(files / if listen.1.is_some() { 4 } else { 2 }).unwrap_or(usize::MAX);
+        let (pairs, free) = (free.len(), free.into());
+        Self { listen, dscp, free, cooling_down, cool_down_us, reserve: 0, spares, pairs, bound_max }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -73,7 +94,22 @@ impl PortPool {
 
     /// Pairs that are not in use.
     pub(super) fn free_len(&self) -> usize {
-        self.free.len() + self.cooling_down.len()
+        self.free.len() + self.cooling_down.len() + self.spares.len()
+    }
+
+    /// Pairs that are in use or spare.
+    fn bound_len(&self) -> usize {
+        self.pairs.saturating_sub(self.free.len() + self.cooling_down.len())
+    }
+
+    /// Takes a spare pair of this worker that has cooled down.
+    fn reuse(&mut self, worker: usize, now_us: u64) -> Option<EndSockets> {
+        if self.free_len() <= self.reserve || !self.spares.has_plenty(worker) {
+            return None;
+        }
+        self.end_cool_downs(now_us);
+        let divisor = if self.free.is_empty() { SHORT_COOL_DOWN_DIVISOR } else { 1 };
+        Some(self.spares.take_aged(worker, now_us, self.cool_down_us / divisor)?.sockets)
     }
 
     fn allocate_for(&mut self, priority: Priority, now_us: u64) -> Option<u16> {
@@ -86,11 +122,22 @@ impl PortPool {
 
     /// Allocates a pair that has cooled down, or else the one that has cooled longest.
     pub(super) fn allocate(&mut self, now_us: u64) -> Option<u16> {
+        self.end_cool_downs(now_us);
+        let spare = match self.free.is_empty() {
+            true => self.spares.take_oldest(),
+            // Closing the oldest would let none of them last through its cool-down.
+            false if self.bound_len() >= self.bound_max => self.spares.take_newest(),
+            false => None,
+        };
+        spare.into_iter().for_each(|spare| self.close_spare(spare));
+        self.free.pop_front().or_else(|| self.end_cool_down_early(now_us))
+    }
+
+    fn end_cool_downs(&mut self, now_us: u64) {
         while let Some((_, port)) = self.cooling_down.front().copied().filter(|(until, _)| *until <= now_us) {
             self.cooling_down.pop_front();
             self.free.push_back(port);
         }
-        self.free.pop_front().or_else(|| self.end_cool_down_early(now_us))
     }
 
     fn end_cool_down_early(&mut self, now_us: u64) -> Option<u16> {
@@ -102,19 +149,71 @@ impl PortPool {
     /// Moves these pairs behind all other free ones, in the given order.
     fn postpone(&mut self, ports: impl IntoIterator<Item = u16>) {
         let rank: HashMap<u16, usize> = ports.into_iter().zip(1..).collect();
+        self.close_spares();
         self.free.make_contiguous().sort_by_key(|port| rank.get(port));
     }
 
     /// Releases a pair and starts its cool-down.
-    pub(super) fn release(&mut self, now_us: u64, port: u16) {
-        self.cooling_down.push_back((now_us.saturating_add(self.cool_down_us), port));
+    fn release(&mut self, now_us: u64, port: u16) {
+        let until_us = now_us.saturating_add(self.cool_down_us);
+        let at = self.cooling_down.partition_point(|(other_us, _)| *other_us <= until_us);
+        self.cooling_down.insert(at, (until_us, port));
+    }
+
+    /// Closes a pair and starts its cool-down.
+    pub(super) fn close(&mut self, now_us: u64, sockets: EndSockets) {
+        let port = sockets.port;
+        // Close the sockets first, because the next user of a pair binds it immediately.
+        drop(sockets);
+        self.release(now_us, port);
+    }
+
+    /// Keeps the pair of a worker's closed session as a spare, or else closes it.
+    pub(super) fn keep(&mut self, worker: usize, now_us: u64, sockets: EndSockets) {
+        let has_room = !self.spares.is_full() && self.bound_len() <= self.bound_max;
+        match has_room && sockets.is_watched && sockets.dscp == self.dscp {
+            true => self.spares.add(worker, now_us, sockets),
+            false => self.close(now_us, sockets),
+        }
+    }
+
+    /// Discards a datagram at a worker's spare port. If a party goes on sending, the pair waits behind all others.
+    pub(super) fn discard(&mut self, worker: usize, now_us: u64, (port, is_ipv6): (u16, bool)) {
+        if let Some(spare) = self.spares.discard(worker, now_us, port, is_ipv6) {
+            self.close(now_us, spare.sockets);
+        }
+    }
+
+    /// Closes some of a worker's expired spare pairs, and returns when the next one expires.
+    pub(super) fn expire(&mut self, worker: usize, now_us: u64) -> Option<u64> {
+        for _ in 0..EXPIRED_MAX {
+            let Some(spare) = self.spares.take_aged(worker, now_us, KEEP_US) else { break };
+            self.close_spare(spare);
+        }
+        self.spares.oldest_us(worker).map(|since_us| since_us + KEEP_US)
+    }
+
+    /// Its cool-down counts from the end of its call.
+    fn close_spare(&mut self, spare: Spare) {
+        self.close(spare.since_us, spare.sockets);
+    }
+
+    fn close_spares(&mut self) {
+        while let Some(spare) = self.spares.take_oldest() {
+            self.close_spare(spare);
+        }
+    }
+
+    fn set_dscp(&mut self, dscp: Dscp) {
+        self.dscp = dscp;
+        self.close_spares();
     }
 }
 
 impl Engine {
     /// Marks the RTP and RTCP of the sessions that are opened from now on.
     pub fn set_dscp(&self, dscp: Dscp) {
-        lock(&self.shared.ports).dscp = dscp;
+        lock(&self.shared.ports).set_dscp(dscp);
     }
 
     /// Uses these RTP ports last, because parties of an earlier process still send to them.
@@ -129,6 +228,29 @@ impl Engine {
 }
 
 impl EndSockets {
+    /// A pair for a session of this worker: a spare one at which nothing is queued, or else a new one.
+    pub(super) fn for_worker(
+        pool: &Mutex<PortPool>,
+        worker: usize,
+        priority: Priority,
+        now_us: u64,
+    ) -> Result<Self, OpenError> {
+        let spare = lock(pool).reuse(worker, now_us);
+        match spare {
+            Some(sockets) if sockets.is_silent() => return Ok(sockets),
+            Some(sockets) => lock(pool).close(now_us, sockets),
+            None => {}
+        }
+        Self::bind(pool, priority, now_us)
+    }
+
+    /// Whether no socket has a datagram or an error. The worker may not have read the latest ones yet.
+    fn is_silent(&self) -> bool {
+        let kinds = [(false, false), (true, false), (false, true), (true, true)];
+        let mut sockets = kinds.map(|(rtcp, ipv6)| PollFd::new(self.socket(rtcp, ipv6), PollFlags::IN));
+        poll(&mut sockets, Some(&Timespec::default())) == Ok(0)
+    }
+
     /// Allocates and binds a pair. A pair that another program has bound goes into cool-down.
     pub(super) fn bind(pool: &Mutex<PortPool>, priority: Priority, now_us: u64) -> Result<Self, OpenError> {
         for _ in 0..TRIES {
@@ -155,7 +277,7 @@ impl EndSockets {
         };
         let [rtp, rtcp] = bind_both(listen)?;
         let ipv6 = listen_ipv6.map(|at| bind_both(at.into())).transpose()?;
-        Ok(Self { rtp, rtcp, ipv6, port })
+        Ok(Self { rtp, rtcp, ipv6, port, dscp, is_watched: false })
     }
 
     /// The RTP or RTCP socket for peers of an address family. With a single family, it is the one that there is.
@@ -207,6 +329,99 @@ fn shuffle(ports: &mut [u16], random: u64) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::rtp::spares::PAIRS_MIN;
+
+    const SECOND: u64 = 1_000_000;
+
+    /// A pool of 100 pairs, and the ports of the spare ones of worker 0, whose calls ended at time 0.
+    fn with_spares(host: u8, count: usize) -> (Mutex<PortPool>, Vec<u16>) {
+        let pool =
+            Mutex::new(PortPool { listen: ([127, 0, 10, host].into(), None), ..pool(20_000..=20_199) });
+        let ports = (0..count).map(|_| {
+            let sockets = EndSockets { is_watched: true, ..take(&pool, 0, 0) };
+            let port = sockets.port;
+            lock(&pool).keep(0, 0, sockets);
+            port
+        });
+        let ports = ports.collect();
+        (pool, ports)
+    }
+
+    fn take(pool: &Mutex<PortPool>, worker: usize, now_us: u64) -> EndSockets {
+        EndSockets::for_worker(pool, worker, Priority::Ordinary, now_us).unwrap()
+    }
+
+    fn send(host: u8, port: u16) {
+        let to = SocketAddr::from(([127, 0, 10, host], port));
+        UdpSocket::bind("127.0.0.1:0").unwrap().send_to(b"late", to).unwrap();
+    }
+
+    #[test]
+    fn a_spare_pair_is_reused_by_its_worker_after_the_cool_down_and_only_among_many() {
+        let (pool, ports) = with_spares(1, PAIRS_MIN);
+        assert_eq!(lock(&pool).free_len(), 100);
+        assert!(!ports.contains(&take(&pool, 0, 5 * SECOND - 1).port));
+        assert!(!ports.contains(&take(&pool, 1, 5 * SECOND).port));
+        let reused = take(&pool, 0, 5 * SECOND);
+        assert_eq!((reused.port, reused.is_watched), (ports[0], true));
+        assert!(!ports.contains(&take(&pool, 0, 5 * SECOND).port));
+    }
+
+    #[test]
+    fn a_spare_pair_is_not_reused_if_a_party_still_sends_to_it() {
+        let (pool, ports) = with_spares(2, PAIRS_MIN + 2);
+        // The first gets a packet too late, the second one that nobody reads, and the third a late one.
+        [ports[0], ports[1] + 1, ports[2]].into_iter().for_each(|port| send(2, port));
+        lock(&pool).discard(0, SECOND, (ports[0], false));
+        lock(&pool).discard(0, SECOND - 1, (ports[2], false));
+        assert!(!ports.contains(&take(&pool, 0, 9 * SECOND).port));
+        assert_eq!(take(&pool, 0, 9 * SECOND).port, ports[2]);
+        assert_eq!(lock(&pool).free_len(), 98);
+    }
+
+    #[test]
+    fn a_flood_closes_a_spare_pair_at_once() {
+        let (pool, ports) = with_spares(3, 1);
+        for _ in 0..100 {
+            send(3, ports[0]);
+            lock(&pool).discard(0, 0, (ports[0], false));
+        }
+        assert_eq!(lock(&pool).bound_len(), 0);
+    }
+
+    #[test]
+    fn spare_pairs_give_way_when_ports_or_files_run_out() {
+        let (pool, ports) = with_spares(4, 60);
+        lock(&pool).bound_max = 60;
+        let mut taken: Vec<EndSockets> = (0..30).map(|_| take(&pool, 1, SECOND)).collect();
+        assert_eq!(lock(&pool).bound_len(), 60);
+        let oldest = lock(&pool).spares.take_oldest().unwrap().sockets;
+        assert_eq!(oldest.port, ports[0]);
+        lock(&pool).close(0, oldest);
+        lock(&pool).bound_max = usize::MAX;
+        taken.extend((0..70).map(|_| take(&pool, 1, SECOND)));
+        assert!(lock(&pool).is_empty());
+    }
+
+    #[test]
+    fn an_ordinary_call_gets_no_spare_pair_of_the_reserve() {
+        let (pool, _) = with_spares(5, 100);
+        lock(&pool).reserve = 100;
+        let take = |priority| EndSockets::for_worker(&pool, 0, priority, 9 * SECOND).err();
+        assert_eq!([take(Priority::Ordinary), take(Priority::Emergency)], [Some(OpenError::NoPorts), None]);
+    }
+
+    #[test]
+    fn spare_pairs_expire_and_do_not_outlast_their_dscp() {
+        let (pool, _) = with_spares(6, 40);
+        let in_use = EndSockets { is_watched: true, ..take(&pool, 0, 0) };
+        let mut pool = lock(&pool);
+        assert_eq!((pool.expire(0, KEEP_US - 1), pool.spares.len()), (Some(KEEP_US), 40));
+        assert_eq!((pool.expire(0, KEEP_US), pool.spares.len()), (Some(KEEP_US), 40 - EXPIRED_MAX));
+        pool.set_dscp(Dscp::EF);
+        pool.keep(0, KEEP_US, in_use);
+        assert_eq!((pool.expire(0, KEEP_US), pool.bound_len(), pool.free_len()), (None, 0, 100));
+    }
 
     fn pool(ports: RangeInclusive<u16>) -> PortPool {
         PortPool::new((IpAddr::from([127, 0, 0, 1]), None), ports, Duration::from_secs(5), 42)

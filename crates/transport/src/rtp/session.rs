@@ -108,7 +108,7 @@ impl Session {
         if locals.len() >= ENDS_MAX {
             return Err(OpenError::TooManyEnds);
         }
-        let sockets = self.engine.bind_end(*lock(&self.shared.priority))?;
+        let sockets = self.engine.bind_end(self.shared.worker, *lock(&self.shared.priority))?;
         let end = EndId(u32::try_from(locals.len()).map_err(|_| OpenError::TooManyEnds)?);
         locals.push(self.engine.advertised(&sockets));
         // Sent under the lock, so that the worker numbers the ends in the same order.
@@ -130,7 +130,7 @@ impl Session {
         if 1 + added.iter().filter(|other| **other == end).count() >= usize::from(PAIRS_MAX) {
             return Err(OpenError::TooManyEnds);
         }
-        let sockets = self.engine.bind_end(*lock(&self.shared.priority))?;
+        let sockets = self.engine.bind_end(self.shared.worker, *lock(&self.shared.priority))?;
         let address = self.engine.advertised(&sockets);
         added.push(end);
         self.send_control(Control::AddPort { session: self.id(), end, sockets });

@@ -13,6 +13,7 @@ mod freeze;
 mod kernel;
 mod live;
 mod pacing;
+mod sockets;
 #[cfg(test)]
 mod tests;
 
@@ -40,6 +41,7 @@ use freeze::StallDetector;
 use kernel::Step;
 use live::{Socket, WorkerSession};
 use pacing::Pacing;
+use sockets::WatchedSockets;
 
 pub(super) use commands::{Control, WorkerHandle};
 pub(super) use end_ports::PAIRS_MAX;
@@ -50,6 +52,8 @@ pub use kernel::LeaseTime;
 const READY_MAX: usize = 256;
 /// Time between two rounds of housekeeping.
 const ROUND_US: u64 = 20_000;
+/// The shortest time between two looks for expired spare port pairs.
+const EXPIRY_INTERVAL_US: u64 = 250_000;
 /// The worker has not slept on purpose since it last read the clock.
 const NO_SLEEP: u64 = 0;
 /// Maximum number of datagrams discarded after a stall. It exceeds what the kernel buffers for all sockets of a worker.
@@ -73,11 +77,13 @@ pub(super) struct WorkerContext {
     pub(super) media_timeout_us: u64,
     pub(super) handshakes: DtlsQueue,
     pub(super) rtcp_tap: Arc<RtcpTap>,
+    pub(super) first_port: u16,
 }
 
 struct Worker {
     context: WorkerContext,
-    epoll: OwnedFd,
+    number: usize,
+    sockets: WatchedSockets,
     wake: Arc<OwnedFd>,
     commands: Receiver<Control>,
     queue: Arc<commands::QueueState>,
@@ -97,6 +103,8 @@ struct Worker {
     buffer: Vec<u8>,
     round: usize,
     next_round_us: u64,
+    /// When to close spare port pairs, if there are any.
+    next_expiry_us: Option<u64>,
     stopped: bool,
 }
 
@@ -122,8 +130,10 @@ pub(super) fn start(number: usize, context: WorkerContext) -> io::Result<WorkerH
         stall: StallDetector::new(Arc::clone(&context.clock)),
         pacing: Pacing::default(),
         inbox: Datagrams::default(),
+        sockets: WatchedSockets::new(epoll, context.first_port),
+        next_expiry_us: None,
         context,
-        epoll,
+        number,
         wake,
         commands,
         queue: handle.queue(),
@@ -176,10 +186,11 @@ impl Worker {
     fn turn(&mut self, ready: &mut Vec<Ready>) {
         self.pause();
         ready.clear();
-        let timeout = self.timeout();
+        let (has_sessions, until_us) = (!self.by_id.is_empty(), self.next_timer_us());
+        let timeout = until_us.and_then(|until_us| self.time_until(until_us));
         // An interrupted wait is treated as returning no events.
-        let _ = epoll::wait(&self.epoll, spare_capacity(ready), timeout.as_ref());
-        self.check_stall(timeout.map_or(u64::MAX, |_| self.next_round_us));
+        let _ = epoll::wait(self.sockets.epoll(), spare_capacity(ready), timeout.as_ref());
+        self.check_stall(if has_sessions { self.next_round_us } else { u64::MAX });
         let mut tokens = ready.iter().map(|event| event.data.u64());
         self.pacing.on_turn(self.stall.awake_us(), self.by_id.len(), tokens.clone());
         if tokens.any(|token| token == WAKE) {
@@ -193,10 +204,14 @@ impl Worker {
         let now_us = self.stall.awake_us();
         if now_us >= self.next_round_us {
             // After a wait without sessions, the round is overdue on purpose.
-            if timeout.is_some() {
+            if has_sessions {
                 self.count_round(now_us);
             }
             self.run_round(now_us);
+        }
+        if self.next_expiry_us.is_some_and(|due_us| now_us >= due_us) {
+            let next_us = super::lock(&self.context.ports).expire(self.number, now_us);
+            self.next_expiry_us = next_us.map(|next_us| next_us.max(now_us + EXPIRY_INTERVAL_US));
         }
     }
 
@@ -238,12 +253,13 @@ impl Worker {
         self.resources.tally.dropped += dropped + self.inbox.discard();
     }
 
-    /// The time until the next round, or `None` (wait forever) if there are no sessions.
-    fn timeout(&self) -> Option<Timespec> {
-        if self.by_id.is_empty() {
-            return None;
-        }
-        let wait_us = self.next_round_us.saturating_sub(self.context.clock.monotonic_us());
+    /// When the worker must wake without a packet or a command. Without sessions and spare ports, it never must.
+    fn next_timer_us(&self) -> Option<u64> {
+        if self.by_id.is_empty() { self.next_expiry_us } else { Some(self.next_round_us) }
+    }
+
+    fn time_until(&self, until_us: u64) -> Option<Timespec> {
+        let wait_us = until_us.saturating_sub(self.context.clock.monotonic_us());
         Timespec::try_from(Duration::from_micros(wait_us)).ok()
     }
 

@@ -139,7 +139,7 @@ impl Port {
     fn bind(engine: &Engine) -> io::Result<Port> {
         Ok(Port {
             engine: engine.clone(),
-            sockets: engine.shared.bind_ends(1, crate::rtp::Priority::Ordinary).map_err(io::Error::other)?,
+            sockets: vec![engine.shared.bind_unwatched().map_err(io::Error::other)?],
         })
     }
 

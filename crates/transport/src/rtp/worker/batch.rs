@@ -9,7 +9,9 @@ use std::ops::Range;
 use rustix::event::epoll::Event as Ready;
 use rustix::net::{RecvFlags, SendFlags, recvfrom, sendto};
 
+use super::sockets::port_of;
 use super::{NO_SLEEP, Socket, WAKE, Worker, WorkerSession};
+use crate::rtp::lock;
 
 /// Largest datagram that is relayed; a longer one is dropped.
 pub(super) const DATAGRAM_MAX: usize = 4096;
@@ -49,13 +51,17 @@ impl Worker {
     /// usually waste a system call.
     pub(super) fn relay_batch(&mut self, ready: &[Ready]) {
         let tokens = ready.iter().map(|event| event.data.u64()).filter(|token| *token != WAKE);
-        tokens.for_each(|token| self.receive(Socket::from_token(token)));
+        tokens.for_each(|token| self.receive(token));
         // A process is stopped on its return from the kernel, so check the clock after the reads.
         self.check_stall(NO_SLEEP);
         self.relay_received();
     }
 
-    fn receive(&mut self, at: Socket) {
+    fn receive(&mut self, token: u64) {
+        let Some(at) = self.sockets.find(token) else {
+            // A spare pair gets few datagrams before it is closed, so this lock is rare.
+            return lock(&self.context.ports).discard(self.number, self.stall.awake_us(), port_of(token));
+        };
         let Some(socket) = socket_at(&self.slots, at) else { return };
         let Ok((len, _, from)) = recvfrom(socket, self.buffer.as_mut_slice(), RecvFlags::empty()) else {
             return;

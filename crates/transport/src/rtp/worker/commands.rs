@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc::Sender;
 
-use rustix::event::epoll::{self, EventData, EventFlags};
 use rustix::fd::OwnedFd;
 use tandem_media::conference::MixedFrame;
 use tandem_media::plan::{ConferenceId, EndId, MediaPlan};
@@ -15,10 +14,12 @@ use tokio::sync::oneshot;
 
 use super::end_ports::{EndPorts, PAIRS_MAX};
 use super::pacing::BUSY_SESSIONS;
+use super::sockets::WatchedSockets;
 use super::{Kernel, Socket, Step, Worker, WorkerSession};
 use crate::rtp::lock;
 use crate::rtp::ports::EndSockets;
 use crate::rtp::session::{SessionCounters, SessionId, Shared};
+use crate::rtp::spares::KEEP_US;
 
 /// Plans are rejected while this many commands are queued. Other commands are bounded by the number of sessions.
 const PENDING_MAX: usize = 16_384;
@@ -178,36 +179,35 @@ impl Worker {
         }
     }
 
-    fn add_end(&mut self, session: SessionId, sockets: EndSockets, seed: StreamSeed) {
+    fn add_end(&mut self, session: SessionId, mut sockets: EndSockets, seed: StreamSeed) {
         let now_us = self.context.clock.monotonic_us();
         let slot = self.by_id.get(&session).copied();
         let live = slot.and_then(|slot| Some((slot, self.slots.get_mut(slot)?.as_mut()?)));
         let Some((slot, live)) = live else {
             // The session was closed in the meantime.
-            return lock(&self.context.ports).release(now_us, sockets.port());
+            return lock(&self.context.ports).close(now_us, sockets);
         };
         let Some(EndId(end)) = live.relay.add_end(seed) else {
-            return lock(&self.context.ports).release(now_us, sockets.port());
+            return lock(&self.context.ports).close(now_us, sockets);
         };
-        watch(&self.epoll, session, Socket { slot, end, pair: 0, rtcp: false, ipv6: false }, &sockets);
+        watch(&mut self.sockets, session, (slot, end, 0), &mut sockets);
         live.ends.push(EndPorts::new(sockets));
     }
 
-    fn add_port(&mut self, session: SessionId, end: EndId, sockets: EndSockets) {
+    fn add_port(&mut self, session: SessionId, end: EndId, mut sockets: EndSockets) {
         let now_us = self.context.clock.monotonic_us();
         let live = self.by_id.get(&session).and_then(|slot| self.slots.get_mut(*slot)?.as_mut());
         let Some(live) = live else {
-            return lock(&self.context.ports).release(now_us, sockets.port());
+            return lock(&self.context.ports).close(now_us, sockets);
         };
         live.settle(&mut self.resources, Step::TakeBack);
         let (slot, is_behind_nat) = (live.slot, live.relay.is_behind_nat(end));
         let Some(ports) = live.ports_mut(end) else {
-            return lock(&self.context.ports).release(now_us, sockets.port());
+            return lock(&self.context.ports).close(now_us, sockets);
         };
-        let pair = ports.add(sockets);
-        if let Some(sockets) = ports.pair(pair) {
-            watch(&self.epoll, session, Socket { slot, end: end.0, pair, rtcp: false, ipv6: false }, sockets);
-        }
+        let pair = ports.next_number();
+        watch(&mut self.sockets, session, (slot, end.0, pair), &mut sockets);
+        ports.add(sockets);
         // A muted party behind NAT goes on listening to the former port.
         if !is_behind_nat {
             ports.send_from(pair);
@@ -264,7 +264,7 @@ impl Worker {
         }
     }
 
-    /// Removes a session. Closing its sockets removes them from `epoll`, and its ports start their cool-down.
+    /// Removes a session. Its ports start their cool-down.
     pub(super) fn remove(&mut self, slot: usize) {
         let Some(mut live) = self.slots.get_mut(slot).and_then(Option::take) else { return };
         if let Some(kernel) = &mut self.resources.kernel {
@@ -273,21 +273,25 @@ impl Worker {
         self.by_id.remove(&live.shared.id);
         self.clocked.retain(|known| *known != slot);
         self.free_slots.push(slot);
-        let ports: Vec<u16> = live.ends.iter().flat_map(EndPorts::pairs).map(EndSockets::port).collect();
-        drop(live);
         let now_us = self.context.clock.monotonic_us();
         let mut pool = lock(&self.context.ports);
-        ports.into_iter().for_each(|port| pool.release(now_us, port));
+        for sockets in live.ends.drain(..).flat_map(EndPorts::into_pairs) {
+            self.sockets.unassign(&sockets);
+            pool.keep(self.number, now_us, sockets);
+        }
+        self.next_expiry_us.get_or_insert(now_us + KEEP_US);
         self.context.counters.sessions.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-/// Adds all sockets of the port pair `at` to `epoll`.
-fn watch(epoll: &OwnedFd, session: SessionId, at: Socket, sockets: &EndSockets) {
-    for (socket, rtcp, ipv6) in sockets.all() {
-        let token = EventData::new_u64(Socket { rtcp, ipv6, ..at }.token());
-        if let Err(error) = epoll::add(epoll, socket, token, EventFlags::IN) {
-            tracing::error!(alert = "calls_lost", session = session.0, %error, "cannot add a media socket to epoll");
-        }
+/// Gives a port pair to an end of the session in `slot`.
+fn watch(
+    all: &mut WatchedSockets,
+    session: SessionId,
+    (slot, end, pair): (usize, u32, u8),
+    sockets: &mut EndSockets,
+) {
+    if let Err(error) = all.assign(Socket { slot, end, pair, rtcp: false, ipv6: false }, sockets) {
+        tracing::error!(alert = "calls_lost", session = session.0, %error, "cannot add a media socket to epoll");
     }
 }

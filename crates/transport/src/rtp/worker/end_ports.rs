@@ -20,10 +20,17 @@ impl EndPorts {
         EndPorts { first, later: Vec::new(), sending: 0 }
     }
 
-    /// Adds a pair, and returns its number.
-    pub(super) fn add(&mut self, sockets: EndSockets) -> u8 {
+    /// The number that the next added pair gets.
+    pub(super) fn next_number(&self) -> u8 {
+        u8::try_from(self.later.len() + 1).unwrap_or(u8::MAX)
+    }
+
+    pub(super) fn add(&mut self, sockets: EndSockets) {
         self.later.push(sockets);
-        u8::try_from(self.later.len()).unwrap_or(u8::MAX)
+    }
+
+    pub(super) fn into_pairs(self) -> impl Iterator<Item = EndSockets> {
+        std::iter::once(self.first).chain(self.later)
     }
 
     pub(super) fn pair(&self, number: u8) -> Option<&EndSockets> {

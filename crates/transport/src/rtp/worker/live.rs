@@ -47,7 +47,7 @@ pub(super) struct WorkerResources {
     pub(super) kernel: Option<Box<Kernel>>,
 }
 
-/// Identifies one of a worker's sockets. It is packed into an `epoll` token.
+/// Identifies one of a worker's sockets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Socket {
     pub(super) slot: usize,
@@ -57,25 +57,6 @@ pub(super) struct Socket {
     pub(super) rtcp: bool,
     /// Selects the IPv6 socket of a dual-stack pair. A datagram's destination decides that for sending.
     pub(super) ipv6: bool,
-}
-
-impl Socket {
-    /// Bit 0 is the RTCP flag, bits 1 to 6 are the pair, bit 7 is the IPv6 flag, bits 8 to 15 are the end, and the
-    /// upper bits are the slot.
-    pub(super) fn token(self) -> u64 {
-        ((self.slot as u64) << 16)
-            | (u64::from(self.end & 0xff) << 8)
-            | (u64::from(self.ipv6) << 7)
-            | (u64::from(self.pair & 0x3f) << 1)
-            | u64::from(self.rtcp)
-    }
-
-    pub(super) fn from_token(token: u64) -> Self {
-        let [low, end, ..] = token.to_le_bytes();
-        let (end, pair) = (end.into(), (low >> 1) & 0x3f);
-        let slot = usize::try_from(token >> 16).unwrap_or(usize::MAX);
-        Self { slot, end, pair, rtcp: low & 1 != 0, ipv6: low & 0x80 != 0 }
-    }
 }
 
 impl WorkerSession {
@@ -342,18 +323,5 @@ impl WorkerSession {
             resources.rtcp_tap.copy((self.shared.id, rtcp.end), true, (rtcp.to, rtcp.muxed), packet);
             self.send(outbox, encrypted, (rtcp.end, !rtcp.muxed), packet, rtcp.to);
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_epoll_token_identifies_its_socket() {
-        let socket = Socket { slot: 70_000, end: 63, pair: 3, rtcp: true, ipv6: true };
-        assert_eq!(Socket::from_token(socket.token()), socket);
-        let other = Socket { slot: 0, end: 0, pair: 0, rtcp: false, ipv6: false };
-        assert_eq!(Socket::from_token(other.token()), other);
     }
 }

@@ -138,3 +138,46 @@ async fn an_end_receives_on_all_its_ports_and_sends_from_the_one_last_used() {
     }
     assert_eq!([(); 3].map(|()| session.add_port(EndId(0)).is_ok()), [true, true, false]);
 }
+
+#[tokio::test]
+async fn a_call_on_spare_ports_gets_no_packet_of_their_former_calls() {
+    let (listen, media_timeout) = (IpAddr::from(HOST), Duration::from_secs(3_600));
+    let ports = 21_200..=21_599;
+    let config = RtpConfig {
+        listen,
+        advertise: listen,
+        listen_ipv6: None,
+        ports,
+        workers: 1,
+        media_timeout,
+        identity: [7; 32],
+    };
+    let clock = Arc::new(ManualClock::default());
+    let (engine, _events) = Engine::start_with(config, clock.clone()).unwrap();
+    let [ann, ben] = [phone(), phone()].map(|phone| {
+        phone.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
+        Fixture { time: ManualClock::default(), phone, sequence: Mutex::default(), freeze: Mutex::default() }
+    });
+    let former = engine.open(40).unwrap();
+    let spare: Vec<SocketAddr> = (0..40).filter_map(|end| former.local_rtp(EndId(end))).collect();
+    former.close().await.unwrap();
+    spare.iter().for_each(|port| ann.send(BEFORE, *port));
+    // The worker reads the sockets between two commands. This session also keeps its clock running.
+    let other = engine.open(1).unwrap();
+    for _ in 0..50 {
+        other.counters().await.unwrap();
+        clock.advance_us(100_000);
+        tokio::time::sleep(Duration::from_millis(2)).await;
+    }
+    ann.send(DURING, spare[0]);
+
+    let session = engine.open(3).unwrap();
+    let [_, anns, bens] = [0, 1, 2].map(|end| session.local_rtp(EndId(end)).unwrap());
+    assert!(session.local_rtp(EndId(0)) != Some(spare[0]) && spare.contains(&anns) && spare.contains(&bens));
+    let end = |number, of: &Fixture| EndPlan::symmetric(EndId(number), of.phone.local_addr().ok());
+    session.apply(MediaPlan::bridge(end(1, &ann), end(2, &ben))).unwrap();
+    ann.send(AFTER, anns);
+    ben.send(AFTER, bens);
+    assert_eq!([receive(&ben.phone), receive(&ann.phone)], [Some(AFTER); 2]);
+    assert_eq!(engine.counters().received, 2);
+}
