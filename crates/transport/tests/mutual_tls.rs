@@ -17,13 +17,13 @@ use tokio_rustls::TlsAcceptor;
 
 const OPTIONS: &[u8] = b"OPTIONS sip:a SIP/2.0\r\nContent-Length: 0\r\n\r\n";
 
-fn self_signed(name: &str) -> Arc<CertifiedKey> {
+pub(crate) fn self_signed(name: &str) -> Arc<CertifiedKey> {
     let made = rcgen::generate_simple_self_signed(vec![name.to_owned()]).unwrap();
     let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der()).into();
     Arc::new(CertifiedKey::from_der(vec![made.cert.der().clone()], key, &default_provider()).unwrap())
 }
 
-fn trusting(peer: &CertifiedKey) -> Arc<RootCertStore> {
+pub(crate) fn trusting(peer: &CertifiedKey) -> Arc<RootCertStore> {
     let mut roots = RootCertStore::empty();
     roots.add(peer.end_entity_cert().unwrap().clone()).unwrap();
     Arc::new(roots)

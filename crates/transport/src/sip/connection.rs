@@ -1,7 +1,12 @@
 //! The task of one TCP, TLS or WebSocket connection. It frames incoming messages and writes queued ones, one at a time.
+//!
+//! A task is as large as its largest state, and an `async fn` keeps a copy of each argument. So the connection, its stream
+//! and its handshake are boxed, and only pointers are passed on.
 
 use std::convert::Infallible;
+use std::future::Future;
 use std::io;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,6 +17,7 @@ use tandem_sip::message::Message;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::sync::mpsc::{Receiver, Sender};
 use tokio::sync::oneshot;
+use tokio::time::error::Elapsed;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::connections::Connections;
@@ -60,6 +66,14 @@ pub(super) struct Connection {
     draining_until: Option<Instant>,
 }
 
+/// Moves a TLS handshake and the stream that it yields to the heap.
+fn handshake<S>(
+    until: Instant,
+    handshake: impl Future<Output = io::Result<S>>,
+) -> Pin<Box<impl Future<Output = Result<io::Result<Box<S>>, Elapsed>>>> {
+    Box::pin(timeout_at(until, async { handshake.await.map(Box::new) }))
+}
+
 impl Connection {
     pub(super) fn new(
         path: Path,
@@ -91,17 +105,17 @@ impl Connection {
 
     /// Connects, with TLS if there is a server name to verify, and then runs the connection.
     pub(super) async fn open(
-        self,
+        self: Box<Self>,
         socket: TcpSocket,
         name: Option<ServerName<'static>>,
         connections: Connections,
     ) {
         let until = Instant::now() + self.shared.limits.connect_timeout;
-        let Ok(Ok(stream)) = timeout_at(until, socket.connect(self.path.remote)).await else {
+        let Ok(Ok(stream)) = Box::pin(timeout_at(until, socket.connect(self.path.remote))).await else {
             return connections.ended(self.path, CloseReason::Unreachable).await;
         };
-        let Some(name) = name else { return self.run(stream, connections).await };
-        match timeout_at(until, tls::connect(stream, name, connections.client_tls())).await {
+        let Some(name) = name else { return self.run(Box::new(stream), connections).await };
+        match handshake(until, tls::connect(stream, name, connections.client_tls())).await {
             Ok(Ok(stream)) => self.run(stream, connections).await,
             Ok(Err(error)) => {
                 tracing::warn!(path = %self.path, %error, "a carrier's TLS handshake failed");
@@ -113,12 +127,13 @@ impl Connection {
 
     /// Accepts the TLS handshake of an incoming connection, and then runs the connection.
     pub(super) async fn accept_tls(
-        self,
+        self: Box<Self>,
         stream: TcpStream,
         certificate: Certificate,
         connections: Connections,
     ) {
-        match timeout(self.shared.limits.connect_timeout, tls::accept(stream, &certificate)).await {
+        let until = Instant::now() + self.shared.limits.connect_timeout;
+        match handshake(until, tls::accept(stream, &certificate)).await {
             Ok(Ok(stream)) => self.run(stream, connections).await,
             Ok(Err(error)) => {
                 tracing::info!(path = %self.path, %error, "a phone's TLS handshake failed");
@@ -129,23 +144,29 @@ impl Connection {
     }
 
     /// Runs the connection as a WebSocket. `read` holds any octets that were already read.
-    pub(super) async fn run_websocket(self, stream: impl Stream, read: Vec<u8>, connections: Connections) {
+    pub(super) async fn run_websocket(
+        self: Box<Self>,
+        stream: Box<impl Stream>,
+        read: Vec<u8>,
+        connections: Connections,
+    ) {
         let octets_max = self.shared.limits.message_octets_max;
-        self.run(websocket::wrap(stream, read, octets_max).await, connections).await;
+        let stream = Box::pin(async { Box::new(websocket::wrap(*stream, read, octets_max).await) }).await;
+        self.run(stream, connections).await;
     }
 
     /// Sends and receives messages until either side closes the connection.
-    pub(super) async fn run(mut self, mut stream: impl Duplex, connections: Connections) {
+    pub(super) async fn run(mut self: Box<Self>, mut stream: Box<impl Duplex>, connections: Connections) {
         self.since = Instant::now();
         let reason = match self.prepare(stream.tcp()) {
-            Ok(()) => self.run_loop(&mut stream).await,
+            Ok(()) => self.run_loop(&mut *stream).await,
             Err(_) => CloseReason::Failed,
         };
         match reason {
             // Zero linger makes the close discard unsent data. If setting it fails, the socket has none left.
             CloseReason::Lapsed => drop(stream.tcp().set_zero_linger()),
             CloseReason::ByUs | CloseReason::Framing => {
-                drop(timeout(SHUTDOWN_TIMEOUT, stream.shutdown()).await)
+                drop(Box::pin(timeout(SHUTDOWN_TIMEOUT, stream.shutdown())).await)
             }
             _ => {}
         }
@@ -167,8 +188,8 @@ impl Connection {
             let (busy, writing) = (self.is_busy(), self.writing.clone());
             let (deadline, overdue) = self.deadline();
             let step = tokio::select! {
-                read = reader.read(), if self.draining_until.is_none() => match read {
-                    Ok(Some(ReadData::Octets(octets))) => self.read(octets).await,
+                read = reader.read(&mut self.framer), if self.draining_until.is_none() => match read {
+                    Ok(Some(ReadData::Octets)) => self.on_octets().await,
                     Ok(Some(ReadData::Frame(frame))) => self.on_frame(frame).await,
                     Ok(None) => Err(CloseReason::ByPeer),
                     Err(_) => Err(CloseReason::Failed),
@@ -224,8 +245,7 @@ impl Connection {
         }
     }
 
-    async fn read(&mut self, octets: &[u8]) -> Result<(), CloseReason> {
-        self.framer.push(octets);
+    async fn on_octets(&mut self) -> Result<(), CloseReason> {
         loop {
             match self.next_frame() {
                 Ok(Some(frame)) => self.on_frame(frame).await?,
@@ -240,6 +260,10 @@ impl Connection {
         match self.framer.is_mid_message() {
             true => self.partial = self.partial.or_else(|| Some(Instant::now())),
             false => self.partial = None,
+        }
+        if self.framer.pending() == 0 {
+            // An empty framer still holds the memory of its last message.
+            self.framer = Framer::new();
         }
         Ok(())
     }

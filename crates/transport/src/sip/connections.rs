@@ -123,7 +123,7 @@ impl Connections {
             Some(certificate) => {
                 drop(self.inner.runtime.spawn(connection.accept_tls(stream, certificate, self.clone())))
             }
-            None => drop(self.inner.runtime.spawn(connection.run(stream, self.clone()))),
+            None => drop(self.inner.runtime.spawn(connection.run(Box::new(stream), self.clone()))),
         }
     }
 
@@ -138,7 +138,7 @@ impl Connections {
         if let Some(open) = self.table().open.get_mut(&connection.path().connection) {
             open.ends = (local, peer);
         }
-        self.inner.runtime.spawn(connection.run_websocket(stream, read, self.clone()));
+        self.inner.runtime.spawn(connection.run_websocket(Box::new(stream), read, self.clone()));
     }
 
     /// Registers an incoming connection as unauthenticated.
@@ -147,7 +147,7 @@ impl Connections {
         transport: Transport,
         local: SocketAddr,
         remote: SocketAddr,
-    ) -> Option<Connection> {
+    ) -> Option<Box<Connection>> {
         let connection = self.register(transport, local, remote).ok()?;
         self.table().track_unauthenticated(connection.path().connection);
         Some(connection)
@@ -243,7 +243,7 @@ impl Connections {
         transport: Transport,
         local: SocketAddr,
         remote: SocketAddr,
-    ) -> Result<Connection, TooMany> {
+    ) -> Result<Box<Connection>, TooMany> {
         let inner = &self.inner;
         let (queue, queued) = mpsc::channel(inner.limits.write_queue_max.max(1));
         let (reset, end) = oneshot::channel();
@@ -253,7 +253,7 @@ impl Connections {
             return Err(TooMany);
         };
         inner.counters.connections_opened.add();
-        Ok(Connection::new(
+        Ok(Box::new(Connection::new(
             path,
             queued,
             end,
@@ -263,7 +263,7 @@ impl Connections {
                 consumer: inner.consumer.clone(),
                 counters: Arc::clone(&inner.counters),
             },
-        ))
+        )))
     }
 
     fn table(&self) -> MutexGuard<'_, Table> {

@@ -1,17 +1,19 @@
 //! The stream types under a connection: TCP, TLS, and WebSocket over either.
 
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::io;
+use std::mem::MaybeUninit;
+use std::pin::Pin;
+use std::task::{Poll, ready};
 
 use bytes::Bytes;
-use tandem_sip::framing::Frame;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
+use tandem_sip::framing::{Frame, Framer};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio_rustls::client;
 use tokio_rustls::server::TlsStream;
 
-/// The first and the largest size of the read buffer. It doubles when a read has filled it, so a phone's stays small.
-const READ_OCTETS_MIN: usize = 2_048;
+/// The most octets of one read. The buffer is on the thread's stack, so a connection that waits has none.
 const READ_OCTETS_MAX: usize = 16_384;
 
 /// A stream of octets over TCP.
@@ -55,9 +57,9 @@ impl Stream for TlsStream<TcpStream> {
 
 /// The result of a read.
 #[derive(Debug)]
-pub(super) enum ReadData<'a> {
-    /// Stream data that still needs framing.
-    Octets(&'a [u8]),
+pub(super) enum ReadData {
+    /// The framer has got more octets.
+    Octets,
     /// A complete frame.
     Frame(Frame),
 }
@@ -74,7 +76,7 @@ pub(super) trait Duplex: Send {
 
 pub(super) trait Reader: Send {
     /// Reads the next data, or `None` if the peer has closed the connection. Cancel-safe.
-    fn read(&mut self) -> impl Future<Output = io::Result<Option<ReadData<'_>>>> + Send;
+    fn read(&mut self, framer: &mut Framer) -> impl Future<Output = io::Result<Option<ReadData>>> + Send;
 }
 
 pub(super) trait Writer: Send {
@@ -88,8 +90,7 @@ impl<S: Stream> Duplex for S {
     }
 
     fn halves(&mut self) -> (impl Reader, impl Writer) {
-        let (reader, writer) = tokio::io::split(self);
-        (OctetReader { reader, buffer: vec![0; READ_OCTETS_MIN], is_full: false }, writer)
+        tokio::io::split(self)
     }
 
     async fn shutdown(&mut self) -> io::Result<()> {
@@ -97,21 +98,15 @@ impl<S: Stream> Duplex for S {
     }
 }
 
-struct OctetReader<S> {
-    reader: ReadHalf<S>,
-    buffer: Vec<u8>,
-    is_full: bool,
-}
-
-impl<S: AsyncRead + Send> Reader for OctetReader<S> {
-    async fn read(&mut self) -> io::Result<Option<ReadData<'_>>> {
-        if std::mem::take(&mut self.is_full) {
-            self.buffer.resize(READ_OCTETS_MAX.min(2 * self.buffer.len()), 0);
-        }
-        let len = self.reader.read(&mut self.buffer).await?;
-        self.is_full = len == self.buffer.len();
-        let octets = self.buffer.get(..len).unwrap_or_default();
-        Ok((len > 0).then_some(ReadData::Octets(octets)))
+impl<S: AsyncRead + Send> Reader for ReadHalf<S> {
+    fn read(&mut self, framer: &mut Framer) -> impl Future<Output = io::Result<Option<ReadData>>> + Send {
+        poll_fn(move |context| {
+            let mut buffer = [MaybeUninit::uninit(); READ_OCTETS_MAX];
+            let mut buffer = ReadBuf::uninit(&mut buffer);
+            ready!(Pin::new(&mut *self).poll_read(context, &mut buffer))?;
+            framer.push(buffer.filled());
+            Poll::Ready(Ok((!buffer.filled().is_empty()).then_some(ReadData::Octets)))
+        })
     }
 }
 
@@ -129,19 +124,14 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_buffer_grows_only_with_the_data_and_loses_none() {
-        for (octets, size) in [(700, READ_OCTETS_MIN), (100_000, READ_OCTETS_MAX)] {
-            let (ours, mut theirs) = tokio::io::duplex(octets);
-            let sent: Vec<u8> = (0..=250).cycle().take(octets).collect();
-            theirs.write_all(&sent).await.unwrap();
-            drop(theirs);
-            let (reader, _writer) = tokio::io::split(ours);
-            let mut reader = OctetReader { reader, buffer: vec![0; READ_OCTETS_MIN], is_full: false };
-            let mut received = Vec::new();
-            while let Some(ReadData::Octets(part)) = reader.read().await.unwrap() {
-                received.extend_from_slice(part);
-            }
-            assert_eq!((received, reader.buffer.len()), (sent, size));
-        }
+    async fn more_than_one_buffer_of_data_reaches_the_framer_whole() {
+        let head = b"MESSAGE sip:a SIP/2.0\r\nl: 40000\r\n\r\n".iter().copied();
+        let sent: Vec<u8> = head.chain((0..=250).cycle().take(40_000)).collect();
+        let (ours, mut theirs) = tokio::io::duplex(sent.len());
+        theirs.write_all(&sent).await.unwrap();
+        drop(theirs);
+        let ((mut reader, _writer), mut framer) = (tokio::io::split(ours), Framer::new());
+        while reader.read(&mut framer).await.unwrap().is_some() {}
+        assert_eq!(framer.next(), Ok(Some(Frame::Message(sent.into()))));
     }
 }

@@ -5,7 +5,7 @@ use std::io;
 use bytes::Bytes;
 use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt, StreamExt};
-use tandem_sip::framing::Frame;
+use tandem_sip::framing::{Frame, Framer};
 use tokio::net::TcpStream;
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
@@ -46,7 +46,7 @@ impl<S: Stream> Duplex for WebSocketStream<S> {
 }
 
 impl<S: Stream> Reader for SplitStream<&mut WebSocketStream<S>> {
-    async fn read(&mut self) -> io::Result<Option<ReadData<'_>>> {
+    async fn read(&mut self, _: &mut Framer) -> io::Result<Option<ReadData>> {
         let frame = match self.next().await.transpose().map_err(to_io_error)? {
             Some(Message::Text(text)) => to_frame(text.into()),
             Some(Message::Binary(bytes)) => to_frame(bytes),
