@@ -9,6 +9,7 @@
 mod connection;
 mod connections;
 mod counters;
+mod datagrams;
 mod fencing;
 mod gate;
 mod listener;

@@ -16,6 +16,7 @@ use tokio::sync::mpsc::Sender;
 use tokio::task::AbortHandle;
 
 use super::counters::Counters;
+use super::datagrams::{Datagrams, READ_MAX};
 use super::listener::{self, BindMode};
 use super::path::unmapped;
 use super::restart::restarting;
@@ -164,7 +165,7 @@ fn is_own_ipv6_address(path: &Path) -> bool {
 
 impl Reader {
     async fn run(&self) {
-        let mut buffer = vec![0; DATAGRAM_MAX + 1];
+        let mut buffer = Datagrams::new(self.local);
         loop {
             match self.wait_and_drain(&mut buffer).await {
                 Ok(Drained::Empty) => {}
@@ -177,7 +178,7 @@ impl Reader {
         }
     }
 
-    async fn wait_and_drain(&self, buffer: &mut [u8]) -> io::Result<Drained> {
+    async fn wait_and_drain(&self, buffer: &mut Datagrams) -> io::Result<Drained> {
         let mut readiness = self.socket.readable().await?;
         let drained = self.drain(buffer)?;
         if matches!(drained, Drained::Empty) {
@@ -186,12 +187,13 @@ impl Reader {
         Ok(drained)
     }
 
-    fn drain(&self, buffer: &mut [u8]) -> io::Result<Drained> {
-        for _ in 0..BURST {
-            match self.socket.get_ref().recv_from(buffer) {
-                Ok((len, remote)) => self.on_datagram(buffer.get(..len).unwrap_or_default(), remote),
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(Drained::Empty),
-                Err(error) => return Err(error),
+    fn drain(&self, buffer: &mut Datagrams) -> io::Result<Drained> {
+        for _ in 0..BURST / READ_MAX {
+            let count = buffer.read(self.socket.get_ref())?;
+            buffer.iter().for_each(|(datagram, remote)| self.on_datagram(datagram, remote));
+            // A datagram that arrives after the read makes the socket ready again.
+            if count < READ_MAX {
+                return Ok(Drained::Empty);
             }
         }
         Ok(Drained::Burst)
