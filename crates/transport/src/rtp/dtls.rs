@@ -140,7 +140,7 @@ impl DtlsServer {
         loop {
             let now = Instant::now();
             let due = self.open.values().map(|open| open.due.min(open.until)).min();
-            let wait = due.map_or(LIFETIME, |due| due.saturating_duration_since(now));
+            let wait = due.map_or(Duration::MAX, |due| due.saturating_duration_since(now));
             match datagrams.recv_timeout(wait) {
                 Ok(datagram) => self.on_datagram(Instant::now(), datagram),
                 Err(RecvTimeoutError::Timeout) => {}

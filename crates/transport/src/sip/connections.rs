@@ -12,7 +12,7 @@ use tandem_fair_slots::{FairSlots, network};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc::{self, Sender};
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 
 use super::connection::{self, Connection};
@@ -32,6 +32,8 @@ pub(super) struct Connections {
 #[derive(Debug)]
 struct Inner {
     table: Mutex<Table>,
+    /// Notified when the empty table gets a connection.
+    occupied: Notify,
     limits: Limits,
     gate: Arc<dyn Gate>,
     consumer: Sender<Incoming>,
@@ -43,6 +45,8 @@ struct Inner {
 #[derive(Debug, Default)]
 struct Table {
     last_id: u64,
+    /// The gate's epoch when the empty table last got a connection.
+    first_epoch: Option<u64>,
     open: HashMap<u64, Open>,
     by_remote: HashMap<SocketAddr, u64>,
     per_source: HashMap<IpAddr, usize>,
@@ -89,11 +93,30 @@ impl Connections {
     ) -> Self {
         let unauthenticated = Some(FairSlots::new(limits.unauthenticated_max.max(1)));
         let table = Mutex::new(Table { unauthenticated, ..Table::default() });
-        Self { inner: Arc::new(Inner { table, limits, gate, consumer, counters, runtime, client_tls }) }
+        Self {
+            inner: Arc::new(Inner {
+                table,
+                occupied: Notify::new(),
+                limits,
+                gate,
+                consumer,
+                counters,
+                runtime,
+                client_tls,
+            }),
+        }
     }
 
     pub(super) fn len(&self) -> usize {
         self.table().open.len()
+    }
+
+    /// Waits until there is a connection, and returns the epoch under which the first one was opened.
+    pub(super) async fn occupied(&self) -> Option<u64> {
+        while self.len() == 0 {
+            self.inner.occupied.notified().await;
+        }
+        self.table().first_epoch
     }
 
     pub(super) fn send(&self, path: &Path, message: Bytes) -> Result<(), SendError> {
@@ -247,11 +270,17 @@ impl Connections {
         let inner = &self.inner;
         let (queue, queued) = mpsc::channel(inner.limits.write_queue_max.max(1));
         let (reset, end) = oneshot::channel();
-        let Some(path) = self.table().insert((transport, local, remote), (queue, reset), &inner.limits)
-        else {
+        let epoch = inner.gate.epoch();
+        let mut table = self.table();
+        if table.open.is_empty() {
+            table.first_epoch = epoch;
+            inner.occupied.notify_one();
+        }
+        let Some(path) = table.insert((transport, local, remote), (queue, reset), &inner.limits) else {
             inner.counters.connections_refused.add();
             return Err(TooMany);
         };
+        drop(table);
         inner.counters.connections_opened.add();
         Ok(Box::new(Connection::new(
             path,

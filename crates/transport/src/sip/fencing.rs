@@ -15,7 +15,7 @@ use tokio::time::{MissedTickBehavior, interval};
 use super::Gate;
 use super::connections::Connections;
 
-/// How often the gate's epoch is polled.
+/// How often the gate's epoch is polled while there are connections.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Expired unauthenticated connections are closed once per this many polls.
 const POLLS_PER_EXPIRY: u32 = 20;
@@ -35,6 +35,9 @@ async fn poll_epoch(gate: &dyn Gate, connections: &Connections) {
     polls.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut before = gate.epoch();
     for poll in 0_u32.. {
+        if connections.len() == 0 {
+            before = connections.occupied().await;
+        }
         polls.tick().await;
         if poll % POLLS_PER_EXPIRY == 0 {
             connections.close_expired_unauthenticated();
@@ -85,7 +88,41 @@ fn address(text: &str) -> Option<SocketAddr> {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
     use super::*;
+    use crate::sip::{Path, SipConfig, SipTransport, Transport};
+
+    /// Counts how often its epoch is read.
+    #[derive(Debug, Default)]
+    struct Counting(AtomicUsize);
+
+    impl Gate for Counting {
+        fn may_send(&self, _: &Path, _: &[u8]) -> bool {
+            true
+        }
+
+        fn epoch(&self) -> Option<u64> {
+            self.0.fetch_add(1, Ordering::SeqCst);
+            Some(1)
+        }
+    }
+
+    #[tokio::test]
+    async fn the_epoch_is_polled_only_while_there_is_a_connection() {
+        let config = SipConfig { tcp: vec!["127.0.0.14:0".parse().unwrap()], ..SipConfig::default() };
+        let gate = Arc::new(Counting::default());
+        let (node, _incoming) = SipTransport::bind_gated(config, gate.clone()).unwrap();
+        tokio::time::sleep(4 * POLL_INTERVAL).await;
+        assert_eq!(gate.0.load(Ordering::SeqCst), 1);
+        let _phone = std::net::TcpStream::connect(node.locals(Transport::Tcp)[0]).unwrap();
+        let polled = async {
+            while gate.0.load(Ordering::SeqCst) < 5 {
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(20), polled).await.unwrap();
+    }
 
     #[test]
     #[cfg(target_endian = "little")]
