@@ -5,6 +5,8 @@
 
 use std::ops::{Deref, DerefMut};
 
+use wide::{i16x8, i32x4};
+
 use crate::processor::FRAME;
 
 /// The sample rate of audio.
@@ -90,7 +92,7 @@ const HALFWAY: [i16; TAPS] = [
 const TAPS: usize = 32;
 
 /// The latest samples of an 8 kHz stream: a block of up to one frame, and those before it that the filter needs.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 struct History([i16; TAPS - 1 + FRAME]);
 
 impl Default for History {
@@ -100,11 +102,35 @@ impl Default for History {
 }
 
 impl History {
-    /// Replaces the block, and returns the filter's window for each new sample. Call `advance` afterwards.
-    fn windows(&mut self, block: impl ExactSizeIterator<Item = i16>) -> impl Iterator<Item = &[i16; TAPS]> {
-        let len = block.len();
+    /// Replaces the block. Call `advance` when it has been filtered.
+    fn load(&mut self, block: impl Iterator<Item = i16>) {
         self.0.iter_mut().skip(TAPS - 1).zip(block).for_each(|(to, from)| *to = from);
-        self.0.windows(TAPS).take(len).filter_map(<[i16]>::first_chunk)
+    }
+
+    /// For each new sample, the one at this position in its window.
+    fn delayed(&self, position: usize) -> &[i16] {
+        self.0.get(position..).unwrap_or_default()
+    }
+
+    /// For each of `len` new samples, the value in the middle of its window. No sum can overflow.
+    fn halfway(&self, len: usize) -> [i32; FRAME] {
+        let mut values = [0; FRAME];
+        let windows = self.0.windows(TAPS + 7).step_by(8).take(len.div_ceil(8));
+        for (eight, window) in values.as_chunks_mut().0.iter_mut().zip(windows) {
+            // A vector holds four pairs of samples, and so serves two taps of every second value.
+            let four = |first: usize| {
+                let taps = (first..).step_by(2).zip(HALFWAY.as_chunks().0);
+                let sum = taps.fold(i32x4::new([1 << 13; 4]), |sum, (at, &[a, b])| {
+                    let samples =
+                        window.get(at..).and_then(<[i16]>::first_chunk).copied().unwrap_or_default();
+                    sum + i16x8::new(samples).dot(i16x8::new([a, b, a, b, a, b, a, b]))
+                });
+                (sum >> 14_u8).to_array()
+            };
+            let ([a, c, e, g], [b, d, f, h]) = (four(0), four(1));
+            *eight = [a, b, c, d, e, f, g, h];
+        }
+        values
     }
 
     fn advance(&mut self, len: usize) {
@@ -113,19 +139,13 @@ impl History {
     }
 }
 
-/// The value in the middle of a window. The sum cannot overflow; wrapping arithmetic lets the compiler vectorise it.
-fn halfway(window: &[i16; TAPS]) -> i32 {
-    let products = window.iter().zip(HALFWAY).map(|(sample, weight)| i32::from(*sample) * i32::from(weight));
-    products.fold(1 << 13, i32::wrapping_add) >> 14
-}
-
 /// Limits a value to the range of a sample.
 pub(crate) fn clamped(sample: i32) -> i16 {
     i16::try_from(sample.clamp(i16::MIN.into(), i16::MAX.into())).unwrap_or_default()
 }
 
 /// Converts one stream from one band to the other, with a delay of 2 ms.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Resampler {
     /// A narrowband input uses only `even`.
     even: History,
@@ -135,22 +155,19 @@ pub(crate) struct Resampler {
 impl Resampler {
     /// Passes two wideband samples to `emit` for each narrowband sample.
     pub(crate) fn widen(&mut self, narrow: &[i16], mut emit: impl FnMut([i16; 2])) {
+        let mut pairs = [[0; 2]; FRAME];
         for block in narrow.chunks(FRAME) {
-            let windows = self.even.windows(block.iter().copied());
-            windows.for_each(|window| emit([window[TAPS / 2 - 1], clamped(halfway(window))]));
-            self.even.advance(block.len());
+            self.widen_block(block, &mut pairs);
+            pairs.iter().take(block.len()).for_each(|pair| emit(*pair));
         }
     }
 
-    /// Passes one narrowband sample to `emit` for each two wideband samples.
-    pub(crate) fn narrow(&mut self, wide: &[i16], mut emit: impl FnMut(i16)) {
-        for block in wide.as_chunks::<2>().0.chunks(FRAME) {
-            let even = self.even.windows(block.iter().map(|[even, _]| *even));
-            let odd = self.odd.windows(block.iter().map(|[_, odd]| *odd));
-            even.zip(odd)
-                .for_each(|(even, odd)| emit(clamped((i32::from(even[TAPS / 2]) + halfway(odd)) >> 1)));
-            self.even.advance(block.len());
-            self.odd.advance(block.len());
+    /// Appends one narrowband sample for each two wideband samples.
+    pub(crate) fn narrow(&mut self, wide: &[i16], narrow: &mut Vec<i16>) {
+        let mut samples = [0; FRAME];
+        for block in wide.as_chunks().0.chunks(FRAME) {
+            self.narrow_block(block, &mut samples);
+            narrow.extend_from_slice(samples.get(..block.len()).unwrap_or_default());
         }
     }
 
@@ -158,13 +175,32 @@ impl Resampler {
     pub(crate) fn convert(&mut self, frame: &Pcm) -> Pcm {
         let band = if frame.band == Band::Narrow { Band::Wide } else { Band::Narrow };
         let mut converted = Pcm::silence(band);
-        let mut slots = converted.iter_mut();
-        let mut put = |sample| slots.next().into_iter().for_each(|slot| *slot = sample);
         match band {
-            Band::Wide => self.widen(frame, |pair| pair.into_iter().for_each(&mut put)),
-            Band::Narrow => self.narrow(frame, put),
+            Band::Wide => self.widen_block(frame, converted.as_chunks_mut().0),
+            Band::Narrow => self.narrow_block(frame.as_chunks().0, &mut converted),
         }
         converted
+    }
+
+    fn widen_block(&mut self, block: &[i16], to: &mut [[i16; 2]]) {
+        self.even.load(block.iter().copied());
+        let halfway = self.even.halfway(block.len());
+        for (to, (sample, between)) in to.iter_mut().zip(self.even.delayed(TAPS / 2 - 1).iter().zip(&halfway))
+        {
+            *to = [*sample, clamped(*between)];
+        }
+        self.even.advance(block.len());
+    }
+
+    fn narrow_block(&mut self, block: &[[i16; 2]], to: &mut [i16]) {
+        self.even.load(block.iter().map(|[even, _]| *even));
+        self.odd.load(block.iter().map(|[_, odd]| *odd));
+        let halfway = self.odd.halfway(block.len());
+        for (to, (even, between)) in to.iter_mut().zip(self.even.delayed(TAPS / 2).iter().zip(&halfway)) {
+            *to = clamped((i32::from(*even) + between) >> 1);
+        }
+        self.even.advance(block.len());
+        self.odd.advance(block.len());
     }
 }
 
@@ -220,7 +256,7 @@ pub(crate) mod tests {
         let narrowed = |hertz| {
             let (mut resampler, mut narrow) = (Resampler::default(), Vec::new());
             for packet in tone(Band::Wide, hertz).chunks(500) {
-                resampler.narrow(packet, |sample| narrow.push(sample));
+                resampler.narrow(packet, &mut narrow);
             }
             narrow
         };
@@ -233,6 +269,25 @@ pub(crate) mod tests {
     #[test]
     fn the_loudest_input_is_clipped() {
         let worst = HALFWAY.map(|weight| if weight < 0 { i16::MIN } else { i16::MAX });
-        assert_eq!(clamped(halfway(&worst)), i16::MAX);
+        let mut last = [0; 2];
+        Resampler::default().widen(&worst, |pair| last = pair);
+        assert_eq!(last[1], i16::MAX);
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn packets_of_any_length_give_the_plain_convolution(
+            samples in proptest::collection::vec(proptest::num::i16::ANY, 0..400),
+            len in 1_usize..200,
+        ) {
+            let (mut resampler, mut wide) = (Resampler::default(), Vec::new());
+            samples.chunks(len).for_each(|packet| resampler.widen(packet, |pair| wide.push(pair)));
+            let padded = [&[0; TAPS - 1], &samples[..]].concat();
+            let plain = padded.windows(TAPS).map(|window| {
+                let sum: i32 = window.iter().zip(HALFWAY).map(|(one, tap)| i32::from(*one) * i32::from(tap)).sum();
+                [window[TAPS / 2 - 1], clamped((sum + (1 << 13)) >> 14)]
+            });
+            proptest::prop_assert_eq!(wide, plain.collect::<Vec<_>>());
+        }
     }
 }

@@ -133,7 +133,7 @@ impl Decoder {
                 resampler
             }
         };
-        resampler.narrow(wide, |sample| narrow.push(sample));
+        resampler.narrow(wide, narrow);
     }
 }
 

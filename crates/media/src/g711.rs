@@ -11,8 +11,6 @@ pub enum Law {
     Mu,
 }
 
-/// The upper bound of each A-law segment, as a 13-bit value.
-const SEGMENTS: [i32; 8] = [0x1f, 0x3f, 0x7f, 0xff, 0x1ff, 0x3ff, 0x7ff, 0xfff];
 /// The bias that mu-law adds before compression.
 const BIAS: i32 = 132;
 const CLIP: i32 = 32_635;
@@ -50,9 +48,10 @@ impl Law {
             Law::A => {
                 let (mask, magnitude) =
                     if sample >= 0 { (0xd5, sample >> 3) } else { (0x55, !(sample >> 3)) };
-                let segment = SEGMENTS.iter().position(|last| magnitude <= *last).unwrap_or(7);
+                // The first segment ends at 0x1f, and each further one has one more bit.
+                let segment = (magnitude | 0x1f).ilog2().cast_signed() - 4;
                 let mantissa = (magnitude >> segment.max(1)) & 0x0f;
-                ((i32::try_from(segment).unwrap_or(7) << 4) | mantissa) ^ mask
+                ((segment << 4) | mantissa) ^ mask
             }
             Law::Mu => {
                 let magnitude = sample.abs().min(CLIP) + BIAS;
