@@ -3,11 +3,13 @@
 //!
 //! To add a codec, add a file in `codec/` and a variant to [`Coding`], [`Decoder`] and [`Encoder`].
 
+mod batch;
 mod endpoint;
 mod g722;
 mod g729;
 mod opus;
 
+pub use self::batch::G722Batch;
 pub use self::endpoint::Endpoint;
 use self::g722::G722;
 use crate::band::{Band, Pcm, Resampler, WIDE_FRAME, in_band};
@@ -40,13 +42,14 @@ impl Coding {
         if let Some(law) = Law::of(codec) {
             return Some(Coding::G711(law));
         }
-        match (codec.name.to_ascii_uppercase().as_str(), codec.clock_rate, codec.channels) {
+        let is = |name: &str| codec.name.eq_ignore_ascii_case(name);
+        match (codec.clock_rate, codec.channels) {
             // For historical reasons the RTP clock rate is half the sample rate (RFC 3551 section 4.5.2).
-            ("G722", 8000, 1) => Some(Coding::G722),
+            (8000, 1) if is("G722") => Some(Coding::G722),
             // SDP always declares two channels for Opus (RFC 7587 section 7).
-            ("OPUS", 48_000, 2) => Some(Coding::Opus),
+            (48_000, 2) if is("opus") => Some(Coding::Opus),
             // Annex A has the same bit stream, and some devices name it.
-            ("G729" | "G729A", 8000, 1) => Some(Coding::G729),
+            (8000, 1) if is("G729") || is("G729A") => Some(Coding::G729),
             _ => None,
         }
     }
@@ -115,6 +118,11 @@ impl Decoder {
 
     /// Decodes one payload, replacing the contents of `audio`.
     pub(crate) fn decode(&mut self, payload: &[u8], audio: &mut Decoded) {
+        self.decode_with(payload, audio, &G722Batch::default());
+    }
+
+    /// Like [`Decoder::decode`], but takes the result from the batch if that has it.
+    pub(crate) fn decode_with(&mut self, payload: &[u8], audio: &mut Decoded, batch: &G722Batch) {
         audio.clear();
         let Decoded { narrow, wide, comfort_noise } = audio;
         let payload = payload.get(..FRAMES_MAX * FRAME).unwrap_or(payload);
@@ -125,7 +133,9 @@ impl Decoder {
                 return decoder.decode(payload, narrow);
             }
             Decoder::G722(decoder, resampler) => {
-                wide.extend(payload.iter().flat_map(|octet| decoder.decode(*octet)));
+                let (done, rest) = batch.take_samples(decoder, payload).unwrap_or((&[], payload));
+                wide.extend_from_slice(done);
+                wide.extend(rest.iter().flat_map(|octet| decoder.decode(*octet)));
                 resampler
             }
             Decoder::Opus(decoder, resampler) => {
@@ -183,6 +193,17 @@ impl Encoder {
             }
         }
         FRAME
+    }
+
+    /// Like [`Encoder::encode`], but takes the result from the batch if that has it.
+    pub(crate) fn encode_with(&mut self, frame: &Pcm, to: &mut [u8], batch: &G722Batch) -> usize {
+        let Some(octets) = batch.take_octets(self, frame) else { return self.encode(frame, to) };
+        to.iter_mut().zip(octets).for_each(|(to, octet)| *to = *octet);
+        FRAME
+    }
+
+    pub(crate) fn is_g722(&self) -> bool {
+        matches!(self, Encoder::G722(..))
     }
 
     /// Prepares to continue the stream of another encoder. A G.722 decoder tracks its encoder's state, and distorts the

@@ -127,6 +127,16 @@ pub(crate) trait Processor: Debug + Send {
         None
     }
 
+    /// The source and the destination, if this is a transcoder.
+    fn transcodes(&self) -> Option<[EndId; 2]> {
+        None
+    }
+
+    /// The samples that [`Processor::poll_frame`] would return, if they are known.
+    fn peek_frame(&self) -> Option<Pcm> {
+        None
+    }
+
     /// The end whose T.38 datagrams go to an external program, and the link to that program.
     fn datagram_link(&self) -> Option<(EndId, &ExternalLink)> {
         None

@@ -9,6 +9,7 @@
 //! SRTP packets are [decrypted](Relay::unprotect) before these steps and [encrypted](Relay::protect) after them.
 
 mod code_filter;
+pub mod collector;
 mod dtmf;
 mod end;
 mod evidence;
@@ -31,7 +32,7 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 
 use crate::band::Resampler;
-use crate::codec::Decoded;
+use crate::codec::{Decoded, G722Batch};
 use crate::ice;
 use crate::packet::{self, Header};
 use crate::plan::{EndId, MediaKind, MediaPlan, ProcessorPlan};
@@ -210,6 +211,18 @@ impl Relay {
     /// Handles a datagram from the RTP port of `end`. If it is accepted, pass the result to [`Relay::forward`] until
     /// that returns `None`. The caller must first separate multiplexed RTCP with [`packet::is_rtcp`].
     pub fn handle_rtp(&mut self, now_us: u64, end: EndId, from: SocketAddr, packet: &[u8]) -> Option<FanOut> {
+        self.handle_rtp_with(now_us, end, from, packet, &G722Batch::default())
+    }
+
+    /// Like [`Relay::handle_rtp`], for a packet whose audio a [`collector`] may have decoded.
+    pub fn handle_rtp_with(
+        &mut self,
+        now_us: u64,
+        end: EndId,
+        from: SocketAddr,
+        packet: &[u8],
+        batch: &G722Batch,
+    ) -> Option<FanOut> {
         let end_state = self.end_mut(end)?;
         let Some(header) = packet::read(packet) else {
             end_state.dropped.invalid += 1;
@@ -241,7 +254,7 @@ impl Relay {
         let event = if is_withheld { processor::Event::WithheldDigit } else { processor::Event::Digit };
         self.events.extend(digit.or(tones.digit).map(|key| event(end, key)));
         if !self.processors.is_empty() && !tones.is_tone {
-            self.feed_processors(end, header, packet);
+            self.feed_processors(end, header, packet, batch);
         }
         let source = Source { end, ssrc: header.ssrc };
         // A tone or a withheld event goes to no sink, and leaves no gap in their sequence numbers.

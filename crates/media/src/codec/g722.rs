@@ -2,6 +2,7 @@
 //! one sample of both: two bits for the upper sub-band and six for the lower.
 
 mod adpcm;
+pub(super) mod in_step;
 
 use self::adpcm::{LowerBand, UpperBand};
 use crate::band::clamped;
@@ -10,7 +11,7 @@ use crate::band::clamped;
 const QMF: [i32; 12] = [3, -11, 12, 32, -210, 951, 3876, -805, 362, -156, 53, -11];
 
 /// The state of an encoder or of a decoder.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct G722 {
     lower: LowerBand,
     upper: UpperBand,
@@ -49,7 +50,7 @@ mod tests {
     use super::*;
 
     /// One second of noise and a rising sawtooth, which fades from loud to faint.
-    fn signal() -> Vec<i16> {
+    pub(super) fn signal() -> Vec<i16> {
         let mut state = 1_u32;
         let sample = |at: i32| {
             state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
@@ -59,19 +60,22 @@ mod tests {
         (0..16_000).map(sample).collect()
     }
 
-    fn digest(bytes: &[u8]) -> String {
+    pub(super) fn digest(bytes: &[u8]) -> String {
         Sha1::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
     }
 
     /// The digests are those of FFmpeg 5.1's output for the same signal:
     /// `ffmpeg -f s16le -ar 16000 -i signal -f g722 coded`, and then `ffmpeg -f g722 -i coded -f s16le decoded`.
+    pub(super) const CODED: &str = "9608314e5e7c9af729397782c34bbd8489edfc73";
+    pub(super) const DECODED: &str = "5390cc92e42be96fbd9c5c3447725030b83dfb22";
+
     #[test]
     fn encoder_and_decoder_match_ffmpeg_bit_for_bit() {
         let (mut encoder, mut decoder) = (G722::default(), G722::default());
         let coded: Vec<u8> = signal().as_chunks().0.iter().map(|pair| encoder.encode(*pair)).collect();
-        assert_eq!(digest(&coded), "9608314e5e7c9af729397782c34bbd8489edfc73");
+        assert_eq!(digest(&coded), CODED);
         let decoded = coded.iter().flat_map(|octet| decoder.decode(*octet)).flat_map(i16::to_le_bytes);
-        assert_eq!(digest(&decoded.collect::<Vec<u8>>()), "5390cc92e42be96fbd9c5c3447725030b83dfb22");
+        assert_eq!(digest(&decoded.collect::<Vec<u8>>()), DECODED);
     }
 
     #[test]

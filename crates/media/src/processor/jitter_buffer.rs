@@ -52,11 +52,21 @@ impl JitterBuffer {
         self.samples.len() / self.band.frame_len()
     }
 
+    /// The next 20 ms.
+    pub(super) fn peek_frame(&self) -> Option<Pcm> {
+        if self.frames() == 0 {
+            return None;
+        }
+        let (older, newer) = self.samples.as_slices();
+        let mut frame = Pcm::new(self.band, older.iter().copied());
+        frame.iter_mut().skip(older.len()).zip(newer).for_each(|(to, sample)| *to = *sample);
+        Some(frame)
+    }
+
     /// Removes and returns the next 20 ms.
     pub(super) fn pop_frame(&mut self) -> Option<Pcm> {
-        let len = self.band.frame_len();
-        let frame = Pcm::new(self.band, self.samples.make_contiguous().get(..len)?.iter().copied());
-        self.samples.drain(..len);
+        let frame = self.peek_frame()?;
+        self.samples.drain(..frame.len());
         Some(frame)
     }
 }

@@ -95,6 +95,14 @@ impl Processor for Transcoder {
         self.buffer.push(packet);
     }
 
+    fn transcodes(&self) -> Option<[EndId; 2]> {
+        Some([self.from, self.to])
+    }
+
+    fn peek_frame(&self) -> Option<Pcm> {
+        self.buffer.peek_frame()
+    }
+
     fn poll_frame(&mut self, now_us: u64, _: &mut VecDeque<Event>) -> Option<Frame> {
         let samples = self.buffer.pop_frame().or_else(|| self.poll_noise(now_us))?;
         self.frames = self.frames.wrapping_add(1);

@@ -7,7 +7,7 @@ use super::packetizer::Packet;
 use super::{FanOut, Forward, Relay};
 use crate::audio::RATE;
 use crate::band::{Band, Pcm, in_band};
-use crate::codec::{Coding, Decoder, ENCODED_MAX, Encoder};
+use crate::codec::{Coding, Decoder, ENCODED_MAX, Encoder, G722Batch};
 use crate::conference::{ConferenceMixer, ConferenceMixers};
 use crate::packet::{self, HEADER_LEN, Header};
 use crate::plan::{EndId, ListenMode, MediaKind, ProcessorPlan};
@@ -46,6 +46,16 @@ impl Relay {
     /// Writes the next generated packet that is due (DTMF, processor audio, T.38 or keep-alive) into `out`, and returns
     /// its destination and length. Call every 20 ms until it returns `None`.
     pub fn poll_packet(&mut self, now_us: u64, out: &mut [u8]) -> Option<(Forward, usize)> {
+        self.poll_packet_with(now_us, out, &G722Batch::default())
+    }
+
+    /// Like [`Relay::poll_packet`], for frames that a [collector](super::collector) may have encoded.
+    pub fn poll_packet_with(
+        &mut self,
+        now_us: u64,
+        out: &mut [u8],
+        batch: &G722Batch,
+    ) -> Option<(Forward, usize)> {
         if let Some(packet) = self.send_dtmf(now_us, out) {
             return Some(packet);
         }
@@ -58,7 +68,7 @@ impl Relay {
             self.show_frame(frame.to, || frame.samples);
             let Some(end) = self.end_mut(frame.to) else { continue };
             let written = end.write_frame(now_us, (PROCESSORS, frame.number), out, |end, codec, buffer| {
-                Some(end.encode(codec, &frame.samples, buffer))
+                Some(end.encoder_for(codec).encode_with(&frame.samples, buffer, batch))
             });
             if let Some((to, len)) = written {
                 return Some((Forward { end: frame.to, to }, len));
@@ -163,7 +173,7 @@ impl Relay {
         }
     }
 
-    pub(super) fn feed_processors(&mut self, id: EndId, header: Header, packet: &[u8]) {
+    pub(super) fn feed_processors(&mut self, id: EndId, header: Header, packet: &[u8], batch: &G722Batch) {
         let mut audio = std::mem::take(&mut self.decoded);
         audio.clear();
         let Some(end) = self.end_mut(id) else { return };
@@ -171,7 +181,7 @@ impl Relay {
         let audio_coding = end.payloads.coding(number);
         let kind = match end.decoder_for(number) {
             Some(decoder) => {
-                decoder.decode(payload, &mut audio);
+                decoder.decode_with(payload, &mut audio, batch);
                 PayloadKind::Audio
             }
             None => end.payloads.kind(number),

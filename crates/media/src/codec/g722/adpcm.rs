@@ -1,5 +1,7 @@
 //! The adaptive differential coding of G.722's two sub-bands. Table names follow the recommendation.
 
+pub(super) mod lanes;
+
 /// Inverse quantizer outputs, relative to the scale factor: for all six bits of a code, and for the four bits that
 /// drive adaptation.
 const QM6: [i32; 64] = [
@@ -29,28 +31,28 @@ const WH: [i32; 4] = [798, -214, 798, -214];
 const Q2: i32 = 564;
 
 /// The state of the sub-band below 4 kHz, for either the encoder or the decoder.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct LowerBand {
     predictor: Predictor,
     scale: Scale<8, 18_432>,
 }
 
 /// The state of the sub-band above 4 kHz, for either the encoder or the decoder.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct UpperBand {
     predictor: Predictor,
     scale: Scale<10, 22_528>,
 }
 
 /// A quantizer's scale factor.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 struct Scale<const SHIFT: i32, const LOG_MAX: i32> {
     log: i32,
     linear: i32,
 }
 
 /// Predicts the next sample of a sub-band.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 struct Predictor {
     /// The predictor output, and the contribution of its zero section.
     predicted: i32,
