@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use rtp_rs::{RtpPacketBuilder, RtpReader};
 use tandem_media::band::Band;
+use tandem_media::codec::{Coding, Endpoint};
 use tandem_media::external::{Direction, StreamLink, StreamMedia};
+use tandem_media::g711::Law;
 use tandem_media::plan::{
     ConferenceId, EndId, EndPlan, ListenMode, MediaPlan, PayloadType, ProcessorPlan, SpeakMode, StreamPlan,
 };
@@ -315,6 +317,44 @@ async fn a_busy_worker_relays_bursts_in_order_and_to_the_right_phones() {
         receive(bob);
     }
     assert_ne!(engine.counters().pauses, 0);
+}
+
+#[tokio::test]
+async fn many_g722_calls_get_the_audio_of_a_single_coder_in_order_while_calls_end() {
+    let (engine, _events) = engine(14, 21_000..=21_399, 60_000);
+    let codecs = [(8, "PCMA", Coding::G711(Law::A)), (9, "G722", Coding::G722)];
+    let mut calls = Vec::new();
+    for (session, alice, bob) in self::calls(&engine, 24).await {
+        let mut plan = bridge(address(&alice), address(&bob));
+        for (end, (number, name, _)) in plan.ends.iter_mut().zip(codecs) {
+            end.payloads = vec![PayloadType::new(number, name, 8000)];
+        }
+        plan.processors = [(A, B), (B, A)].map(|(from, to)| ProcessorPlan::Transcoder { from, to }).into();
+        session.apply(plan).expect("taken");
+        calls.push((session, [alice, bob], codecs.map(|(.., coding)| Endpoint::new(coding)), [None; 2]));
+    }
+    // The worker stops collecting when 15 calls are left.
+    for sequence in 0..12 {
+        let payload =
+            |call: u8| (0..160_u8).map(|at| at.wrapping_mul(call + 3) ^ sequence).collect::<Vec<u8>>();
+        for (call, (session, phones, ..)) in (0..).zip(&calls) {
+            for ((end, phone), (number, ..)) in [A, B].into_iter().zip(phones).zip(codecs) {
+                let mut packet = [&packet(sequence.into())[..12], &payload(call)].concat();
+                packet[1] = number;
+                phone.send_to(&packet, local(session, end)).expect("sent");
+            }
+        }
+        for (call, (_, phones, coders, lasts)) in (0..).zip(&mut calls) {
+            for (from, to) in [(0, 1), (1, 0)] {
+                let samples = coders[from].decode(&payload(call)).to_vec();
+                let (_, number, heard, _) = receive(&phones[to]);
+                // Towards G.711, the transcoder narrows with the same filter, but in its encoder.
+                assert_eq!(heard, coders[to].encode(&samples), "call {call}, packet {sequence}");
+                assert!(lasts[to].replace(number).is_none_or(|last: u16| number == last.wrapping_add(1)));
+            }
+        }
+        calls.pop().expect("a call").0.close();
+    }
 }
 
 #[tokio::test]

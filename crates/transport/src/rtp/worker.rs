@@ -6,6 +6,7 @@
 //! session.
 
 mod batch;
+mod collecting;
 mod commands;
 mod conferences;
 mod end_ports;
@@ -28,6 +29,7 @@ use rustix::buffer::spare_capacity;
 use rustix::event::epoll::{self, CreateFlags, Event as Ready, EventData, EventFlags};
 use rustix::event::{EventfdFlags, Timespec, eventfd};
 use rustix::fd::OwnedFd;
+use tandem_media::codec::G722Batch;
 use tandem_media::srtp::OVERHEAD;
 
 use super::counters::{Counters, Tally};
@@ -100,6 +102,9 @@ struct Worker {
     pacing: Pacing,
     /// The datagrams that have been read, but not relayed yet.
     inbox: Datagrams,
+    held: collecting::Held,
+    /// The sessions that transcode G.722.
+    g722_sessions: usize,
     buffer: Vec<u8>,
     round: usize,
     next_round_us: u64,
@@ -130,6 +135,8 @@ pub(super) fn start(number: usize, context: WorkerContext) -> io::Result<WorkerH
         stall: StallDetector::new(Arc::clone(&context.clock)),
         pacing: Pacing::default(),
         inbox: Datagrams::default(),
+        held: collecting::Held::default(),
+        g722_sessions: 0,
         sockets: WatchedSockets::new(epoll, context.first_port),
         next_expiry_us: None,
         context,
@@ -179,6 +186,7 @@ impl Worker {
 
     /// Handles the datagrams and commands that a panic has left, because nothing signals them again.
     fn resume(&mut self) {
+        self.release_held();
         self.relay_received();
         self.drain_commands();
     }
@@ -200,8 +208,9 @@ impl Worker {
         self.drain_commands();
         ready.chunks(BATCH_MAX).for_each(|batch| self.relay_batch(batch));
         self.check_stall(NO_SLEEP);
-        self.context.counters.add(&mut self.resources.tally);
         let now_us = self.stall.awake_us();
+        self.release_held_if_due(now_us);
+        self.context.counters.add(&mut self.resources.tally);
         if now_us >= self.next_round_us {
             // After a wait without sessions, the round is overdue on purpose.
             if has_sessions {
@@ -215,9 +224,9 @@ impl Worker {
         }
     }
 
-    /// Lets packets accumulate, but delays no round.
+    /// Lets packets accumulate, but delays no round and no held packet.
     fn pause(&self) {
-        let until_us = self.pacing.next_turn_us().min(self.next_round_us);
+        let until_us = self.pacing.next_turn_us().min(self.next_duty_us());
         if until_us > self.stall.awake_us() {
             self.context.counters.pauses.fetch_add(1, Ordering::Relaxed);
             let now_us = self.context.clock.monotonic_us();
@@ -250,12 +259,17 @@ impl Worker {
             "a media worker stalled: the packets queued meanwhile were dropped"
         );
         self.resources.tally.received += dropped;
-        self.resources.tally.dropped += dropped + self.inbox.discard();
+        self.resources.tally.dropped += dropped + self.inbox.discard() + self.held.discard() as u64;
     }
 
     /// When the worker must wake without a packet or a command. Without sessions and spare ports, it never must.
     fn next_timer_us(&self) -> Option<u64> {
-        if self.by_id.is_empty() { self.next_expiry_us } else { Some(self.next_round_us) }
+        if self.by_id.is_empty() { self.next_expiry_us } else { Some(self.next_duty_us()) }
+    }
+
+    /// The next round, or the end of the held packets' wait.
+    fn next_duty_us(&self) -> u64 {
+        self.held.due_us().map_or(self.next_round_us, |due_us| due_us.min(self.next_round_us))
     }
 
     fn time_until(&self, until_us: u64) -> Option<Timespec> {
@@ -271,7 +285,7 @@ impl Worker {
             let live = self.current.and_then(|slot| self.slots.get_mut(slot)).and_then(Option::as_mut);
             let Some(live) = live else { continue };
             live.make_way_for_keepalives(&mut self.resources, now_us);
-            live.send_generated(&mut self.resources, now_us);
+            live.send_generated(&mut self.resources, now_us, &G722Batch::default());
             self.context.forward_events(live);
             self.flush();
         }
@@ -279,6 +293,7 @@ impl Worker {
 
     fn run_round(&mut self, now_us: u64) {
         self.next_round_us = (self.next_round_us + ROUND_US).max(now_us);
+        self.release_held();
         self.poll_processors(now_us);
         self.mix_conferences(now_us);
         self.round = (self.round + 1) % ROUNDS;

@@ -8,6 +8,8 @@ use std::ops::Range;
 
 use rustix::event::epoll::Event as Ready;
 use rustix::net::{RecvFlags, SendFlags, recvfrom, sendto};
+use tandem_media::plan::EndId;
+use tandem_media::relay::collector::{Arrival, SESSIONS_MIN};
 
 use super::sockets::port_of;
 use super::{NO_SLEEP, Socket, WAKE, Worker, WorkerSession};
@@ -82,6 +84,15 @@ impl Worker {
         while let Some((at, from, datagram)) = self.inbox.pop() {
             self.current = Some(at.slot);
             let Some(live) = self.slots.get_mut(at.slot).and_then(Option::as_mut) else { continue };
+            if live.transcodes_g722 && self.g722_sessions >= SESSIONS_MIN {
+                if let Some(plain) = live.unprotect(&mut self.resources, (at, from), datagram) {
+                    let arrival =
+                        Arrival { session: at.slot, end: EndId(at.end), at_us: now_us, via: (at, from) };
+                    self.held.push(&live.relay, arrival, plain);
+                    self.release_held_if_due(now_us);
+                }
+                continue;
+            }
             live.relay(&mut self.resources, now_us, (at, from), datagram);
             if live.relay.has_events() {
                 self.context.forward_events(live);

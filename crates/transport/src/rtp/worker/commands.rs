@@ -116,6 +116,12 @@ impl WorkerHandle {
 
 impl Worker {
     pub(super) fn drain_commands(&mut self) {
+        if self.held.due_us().is_some() {
+            if self.queue.pending.load(Ordering::SeqCst) == 0 {
+                return;
+            }
+            self.release_held();
+        }
         while let Some(control) = self.next_command() {
             self.queue.pending.fetch_sub(1, Ordering::Relaxed);
             self.execute(control);
@@ -167,6 +173,7 @@ impl Worker {
             relay: Relay::new(cname),
             ends: Vec::new(),
             in_kernel: Default::default(),
+            transcodes_g722: false,
             is_timeout_reported: false,
             periods_reported: Vec::new(),
         };
@@ -225,6 +232,8 @@ impl Worker {
         live.settle(&mut self.resources, Step::TakeBack);
         live.relay.apply(now_us, plan);
         live.is_timeout_reported = false;
+        let transcoded = std::mem::replace(&mut live.transcodes_g722, live.relay.transcodes_g722());
+        self.g722_sessions = self.g722_sessions + usize::from(live.transcodes_g722) - usize::from(transcoded);
         self.context.forward_events(live);
         self.clocked.retain(|known| *known != slot);
         self.clocked.extend(live.relay.needs_clock().then_some(slot));
@@ -271,6 +280,7 @@ impl Worker {
             live.in_kernel.abandon(kernel);
         }
         self.by_id.remove(&live.shared.id);
+        self.g722_sessions -= usize::from(live.transcodes_g722);
         self.clocked.retain(|known| *known != slot);
         self.free_slots.push(slot);
         let now_us = self.context.clock.monotonic_us();

@@ -3,6 +3,7 @@
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 
+use tandem_media::codec::G722Batch;
 use tandem_media::ice;
 use tandem_media::packet::{is_media, is_rtcp};
 use tandem_media::plan::EndId;
@@ -24,6 +25,8 @@ pub(super) struct WorkerSession {
     pub(super) relay: Relay,
     pub(super) ends: Vec<EndPorts>,
     pub(super) in_kernel: KernelStreams,
+    /// The relay transcodes G.722. It then has no stream in the kernel.
+    pub(super) transcodes_g722: bool,
     /// The current media timeout has been reported.
     pub(super) is_timeout_reported: bool,
     /// For each end, the number of periods of its current silence that have been reported.
@@ -157,14 +160,42 @@ impl WorkerSession {
         (at, from): (Socket, SocketAddr),
         packet: &mut [u8],
     ) {
+        let batch = G722Batch::default();
+        if let Some(packet) = self.unprotect(resources, (at, from), packet)
+            && self.handle_plain(resources, now_us, (at, from), packet, &batch)
+            && self.relay.has_processors()
+        {
+            self.send_generated(resources, now_us, &batch);
+        }
+    }
+
+    /// Handles STUN and DTLS, and returns any other datagram decrypted.
+    pub(super) fn unprotect<'a>(
+        &mut self,
+        resources: &mut WorkerResources,
+        (at, from): (Socket, SocketAddr),
+        packet: &'a mut [u8],
+    ) -> Option<&'a mut [u8]> {
         let end = EndId(at.end);
         if self.relay.uses_ice(end) && !is_media(packet) {
-            return self.handle_stun_or_dtls(resources, at, from, packet);
+            self.handle_stun_or_dtls(resources, at, from, packet);
+            return None;
         }
-        let Some(packet) = self.relay.unprotect(end, packet).and_then(|len| packet.get_mut(..len)) else {
-            resources.tally.dropped += 1;
-            return;
-        };
+        let plain = self.relay.unprotect(end, packet).and_then(|len| packet.get_mut(..len));
+        resources.tally.dropped += u64::from(plain.is_none());
+        plain
+    }
+
+    /// Handles a decrypted datagram. Returns true if it was accepted as RTP.
+    pub(super) fn handle_plain(
+        &mut self,
+        resources: &mut WorkerResources,
+        now_us: u64,
+        (at, from): (Socket, SocketAddr),
+        packet: &mut [u8],
+        batch: &G722Batch,
+    ) -> bool {
+        let end = EndId(at.end);
         if !at.rtcp && self.relay.carries_datagrams(end) {
             let route = self.relay.handle_datagram(now_us, end, from, packet);
             route.iter().for_each(|_| self.on_party_heard(at));
@@ -173,7 +204,7 @@ impl WorkerSession {
                 Some(DatagramRoute::External) => {}
                 None => resources.tally.dropped += 1,
             }
-            return;
+            return false;
         }
         if at.rtcp || is_rtcp(packet) {
             resources.rtcp_tap.copy((self.shared.id, end), false, (from, !at.rtcp), packet);
@@ -181,11 +212,11 @@ impl WorkerSession {
             if let Some(rtcp) = self.relay.handle_rtcp(now_us, ntp, end, from, packet, &mut resources.out) {
                 self.send_rtcp(resources, rtcp);
             }
-            return;
+            return false;
         }
-        let Some(mut fan_out) = self.relay.handle_rtp(now_us, end, from, packet) else {
+        let Some(mut fan_out) = self.relay.handle_rtp_with(now_us, end, from, packet, batch) else {
             resources.tally.dropped += 1;
-            return;
+            return false;
         };
         self.on_party_heard(at);
         while let Some(forward) = self.relay.forward(&mut fan_out, packet) {
@@ -196,9 +227,7 @@ impl WorkerSession {
                 self.offer(kernel, now_us, (at, from), (&fan_out, packet));
             }
         }
-        if self.relay.has_processors() {
-            self.send_generated(resources, now_us);
-        }
+        true
     }
 
     /// Handles STUN and DTLS on a WebRTC port (RFC 7983). ICE checks are answered here; DTLS goes to the handshake
@@ -239,8 +268,8 @@ impl WorkerSession {
     }
 
     /// Sends the generated packets that are due.
-    pub(super) fn send_generated(&mut self, resources: &mut WorkerResources, now_us: u64) {
-        while let Some((forward, len)) = self.relay.poll_packet(now_us, &mut resources.out) {
+    pub(super) fn send_generated(&mut self, resources: &mut WorkerResources, now_us: u64, batch: &G722Batch) {
+        while let Some((forward, len)) = self.relay.poll_packet_with(now_us, &mut resources.out, batch) {
             self.send_output(resources, forward, len);
         }
     }
