@@ -8,11 +8,13 @@ use std::net::SocketAddr;
 
 use tandem_media::audio::Audio;
 use tandem_media::band::Band;
+use tandem_media::codec::G722Batch;
 use tandem_media::conference::ConferenceMixers;
 use tandem_media::packet::{Header, write};
 use tandem_media::plan::{
     AudioSegment, Clip, ConferenceId, EndPlan, ListenMode, MediaPlan, PayloadType, ProcessorPlan, SpeakMode,
 };
+use tandem_media::relay::collector::{Arrival, Collector, Step};
 use tandem_media::stream::StreamSeed;
 use tandem_media::{EndId, Relay};
 
@@ -108,6 +110,91 @@ fn minute(codecs: &[&str], processors: Vec<ProcessorPlan>) -> f64 {
     cpu_seconds() - began
 }
 
+/// The sessions of one worker, and the collector through which their packets pass.
+struct Worker {
+    relays: Vec<Relay>,
+    collector: Collector<()>,
+    out: Vec<u8>,
+    sent: usize,
+}
+
+impl Worker {
+    fn release_if_due(&mut self, now_us: u64) {
+        if let Some(due_us) = self.collector.due_us().filter(|due_us| *due_us <= now_us) {
+            self.release(due_us);
+        }
+    }
+
+    fn release(&mut self, now_us: u64) {
+        while let Some((Arrival { session, end, at_us, .. }, step)) = self.collector.next_step(now_us) {
+            let relay = self.relays.get_mut(session).expect("a session");
+            match step {
+                Step::Receive(packet, batch) => {
+                    let from = SocketAddr::from(([192, 0, 2, 1], 4000));
+                    let mut fan_out =
+                        relay.handle_rtp_with(at_us, end, from, packet, batch).expect("accepted");
+                    while relay.forward(&mut fan_out, packet).is_some() {}
+                }
+                Step::Queue(batch) => relay.queue_frames(end, batch),
+                Step::Send(now_us, batch) => {
+                    self.sent +=
+                        std::iter::from_fn(|| relay.poll_packet_with(now_us, &mut self.out, batch)).count();
+                }
+            }
+        }
+    }
+
+    fn round(&mut self, now_us: u64) {
+        self.release(now_us);
+        for relay in &mut self.relays {
+            while relay.poll_packet_with(now_us, &mut self.out, &G722Batch::default()).is_some() {}
+        }
+    }
+}
+
+/// The arrivals in each 20 ms of one second, in order. Each phone has its own phase, and up to 2 ms of jitter.
+fn arrivals(calls: usize) -> Vec<Vec<Arrival<()>>> {
+    let mut state = 1_u64;
+    let mut random = |below: u64| {
+        state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+        (state >> 33) % below
+    };
+    let ends = (0..calls).flat_map(|session| [(session, EndId(0)), (session, EndId(1))]);
+    let phones: Vec<_> =
+        ends.map(|(session, end)| Arrival { session, end, at_us: random(20_000), via: () }).collect();
+    let frame = |_| {
+        let late = |phone: &Arrival<()>| Arrival { at_us: (phone.at_us + random(2_000)) % 20_000, ..*phone };
+        let mut frame: Vec<_> = phones.iter().map(late).collect();
+        frame.sort_by_key(|arrival| arrival.at_us);
+        frame
+    };
+    (0..50).map(frame).collect()
+}
+
+/// CPU seconds for one minute of 100 calls between G.711 and G.722 on one worker, from ten seconds of them.
+fn g722_minute(transcoders: &[ProcessorPlan]) -> f64 {
+    const CALLS: usize = 100;
+    const FRAMES: u16 = 500;
+    let relays = (0..CALLS).map(|_| session(&["PCMA", "G722"], transcoders.to_vec())).collect();
+    let mut worker = Worker { relays, collector: Collector::default(), out: vec![0; 512], sent: 0 };
+    let mut packet: Vec<u8> = [0x80; 12].into_iter().chain((0..160).map(|at| at ^ 0x55)).collect();
+    let (arrivals, began) = (arrivals(CALLS), cpu_seconds());
+    for (sequence, frame) in (0..FRAMES).zip(arrivals.iter().cycle()) {
+        let (start_us, timestamp) = (u64::from(sequence) * 20_000, u32::from(sequence) * 160);
+        for arrival in frame {
+            let arrival = Arrival { at_us: start_us + arrival.at_us, ..*arrival };
+            let payload_type = if arrival.end == EndId(0) { 8 } else { 9 };
+            write(Header { marker: false, payload_type, sequence, timestamp, ssrc: 7 }, &mut packet);
+            worker.release_if_due(arrival.at_us);
+            worker.collector.push(worker.relays.get(arrival.session).expect("a session"), arrival, &packet);
+            worker.release_if_due(arrival.at_us);
+        }
+        worker.round(start_us + 20_000);
+    }
+    assert_eq!(worker.sent, 2 * CALLS * usize::from(FRAMES), "every packet is transcoded");
+    (cpu_seconds() - began) * f64::from(FRAMES_PER_MINUTE) / f64::from(FRAMES)
+}
+
 /// CPU seconds for one minute of a conference with three active speakers. Each participant has its own session.
 fn conference(codec: &str, members: usize) -> f64 {
     let end = EndId(0);
@@ -166,7 +253,7 @@ pub(crate) fn main() {
         ("relay_100".to_owned(), hundred(&["PCMA", "PCMA"], &[])),
         ("menu_100".to_owned(), hundred(&["PCMA"], &menu)),
         ("recording_100".to_owned(), hundred(&["PCMA"], &recording)),
-        ("g722_100".to_owned(), hundred(&["PCMA", "G722"], &both)),
+        ("g722_100".to_owned(), mean(|| g722_minute(&both))),
         ("opus_100".to_owned(), hundred(&["PCMA", "opus"], &both)),
     ];
     for (name, codec) in [("room", "PCMA"), ("room_g722", "G722"), ("room_opus", "opus")] {

@@ -1,5 +1,6 @@
 //! Measures the cost of relaying: `cargo run --release -p tandem-transport --example relay_load -- CALLS SECONDS
-//! WORKERS MODE`. MODE is `worker`, `kernel` (as root) or `direct`, which has no relay.
+//! WORKERS MODE`. MODE is `worker`, `kernel` (as root), `direct`, which has no relay, or `g722`, in which one phone of
+//! each call has G.722. The transcoder destroys the send times, so `g722` has no delay figures.
 //!
 //! Two phones per call send G.711 every 20 ms through an engine in this process. The program prints the CPU time of the
 //! media workers and of the sender per packet, the loss, and the delay from the send at one phone to the read at the
@@ -20,7 +21,7 @@ use rustix::buffer::spare_capacity;
 use rustix::event::{Timespec, epoll};
 use tandem_kernel_relay::Request;
 use tandem_kernel_relay::loader::{self, Hook};
-use tandem_media::plan::{EndId, EndPlan, MediaPlan};
+use tandem_media::plan::{EndId, EndPlan, MediaPlan, PayloadType, ProcessorPlan};
 use tandem_transport::rtp::{Engine, RtpConfig, Session};
 
 /// Send times are spread over this many phases of the 20 ms interval, so that the phones are not synchronized.
@@ -32,6 +33,7 @@ const SENDER: &str = "sender";
 struct Phone {
     socket: UdpSocket,
     relay: SocketAddr,
+    payload_type: u8,
 }
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -55,7 +57,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let _loader = (mode == "kernel").then(|| use_kernel(&engine)).transpose()?;
     let (mut phones, mut sessions) = (Vec::new(), Vec::new());
     for _ in 0..calls {
-        let (session, mut pair) = call(&engine)?;
+        let (session, mut pair) = call(&engine, mode == "g722")?;
         if let ("direct", [a, b]) = (mode.as_str(), &mut pair) {
             (a.relay, b.relay) = (b.socket.local_addr()?, a.socket.local_addr()?);
         }
@@ -92,14 +94,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         per_packet_us(worker_ns),
         per_packet_us(sender_ns)
     );
-    println!(
-        "sent {}, received {}, added delay p50 {} us, p99 {} us, max {} us",
-        sent.load(Ordering::SeqCst),
-        delays_us.len(),
-        at(500),
-        at(990),
-        at(999)
-    );
+    println!("sent {}, received {}", sent.load(Ordering::SeqCst), delays_us.len());
+    if mode != "g722" {
+        println!("added delay p50 {} us, p99 {} us, max {} us", at(500), at(990), at(999));
+    }
     Ok(())
 }
 
@@ -112,19 +110,32 @@ fn use_kernel(engine: &Engine) -> Result<UnixStream, Box<dyn std::error::Error>>
     Ok(ours)
 }
 
-fn call(engine: &Engine) -> Result<(Session, [Phone; 2]), Box<dyn std::error::Error>> {
+fn call(engine: &Engine, is_transcoded: bool) -> Result<(Session, [Phone; 2]), Box<dyn std::error::Error>> {
     let session = engine.open(2)?;
     let phone = |end| -> Result<Phone, Box<dyn std::error::Error>> {
         let socket = UdpSocket::bind((IpAddr::from([127, 0, 6, 1]), 0))?;
         socket.set_nonblocking(true)?;
-        Ok(Phone { socket, relay: session.local_rtp(EndId(end)).ok_or("no such end")? })
+        let payload_type = if is_transcoded && end == 1 { 9 } else { 8 };
+        Ok(Phone { socket, payload_type, relay: session.local_rtp(EndId(end)).ok_or("no such end")? })
     };
     let (a, b) = (phone(0)?, phone(1)?);
     let end = |n, phone: &Phone| {
         Ok::<_, std::io::Error>(EndPlan::symmetric(EndId(n), Some(phone.socket.local_addr()?)))
     };
-    session.apply(MediaPlan::bridge(end(0, &a)?, end(1, &b)?))?;
+    let mut plan = MediaPlan::bridge(end(0, &a)?, end(1, &b)?);
+    if is_transcoded {
+        for ((end, (number, name)), to) in plan.ends.iter_mut().zip([(8, "PCMA"), (9, "G722")]).zip([1, 0]) {
+            end.payloads = vec![PayloadType::new(number, name, 8_000)];
+            plan.processors.push(ProcessorPlan::Transcoder { from: end.end, to: EndId(to) });
+        }
+    }
+    session.apply(plan)?;
     Ok((session, [a, b]))
+}
+
+/// The same number of phones has each phase. The shift by the group mixes the two kinds of phone in each.
+fn phase(phone: usize) -> usize {
+    (phone + phone / PHASES) % PHASES
 }
 
 fn send(phones: &[Phone], began: Instant, stop: &AtomicBool, sent: &AtomicU64) {
@@ -136,11 +147,11 @@ fn send(phones: &[Phone], began: Instant, stop: &AtomicBool, sent: &AtomicU64) {
         let due = began + Duration::from_millis(u64::from(tick));
         thread::sleep(due.saturating_duration_since(Instant::now()));
         let sequence = tick / 20;
-        for (n, phone) in phones.iter().enumerate().skip(tick as usize % PHASES).step_by(PHASES) {
+        for (n, phone) in phones.iter().enumerate().filter(|(n, _)| phase(*n) == tick as usize % PHASES) {
             let now_us = began.elapsed().as_micros() as u64;
             payload[..8].copy_from_slice(&now_us.to_be_bytes());
             let packet = RtpPacketBuilder::new()
-                .payload_type(8)
+                .payload_type(phone.payload_type)
                 .ssrc(n as u32)
                 .sequence((sequence as u16).into())
                 .timestamp(sequence.wrapping_mul(160))
