@@ -126,7 +126,7 @@ impl LowerBands {
         // The decision levels ascend, so counting those above the error finds the first of them. True is -1.
         let mut level = all(30);
         for threshold in &THRESHOLDS {
-            level = level + i16x8::mul_keep_high(*threshold, self.1.factor).cmp_gt(magnitude);
+            level += i16x8::mul_keep_high(*threshold, self.1.factor).cmp_gt(magnitude);
         }
         let codes = is_negative.blend(level.cmp_gt(all(2)).blend(all(34), all(64)), all(62)) - level;
         self.adapt(codes);
