@@ -65,6 +65,8 @@ const ROUNDS: usize = 50;
 /// The nice value of worker threads, which gives media priority over signalling under CPU saturation. It has no effect
 /// while there is idle time.
 const NICE: i32 = -10;
+/// How much later than asked the kernel may wake a worker.
+const TIMER_SLACK_NS: u64 = 1_000;
 /// The `epoll` token of the eventfd that signals new commands.
 const WAKE: u64 = u64::MAX;
 
@@ -174,6 +176,8 @@ impl Worker {
     fn run(&mut self) {
         // On Linux this affects only the calling thread. Without CAP_SYS_NICE it fails, and the priority is unchanged.
         let _ = rustix::process::setpriority_process(None, NICE);
+        // The default slack of 50 us would lengthen each pause by that much.
+        let _ = rustix::thread::set_current_timer_slack(std::num::NonZeroU64::new(TIMER_SLACK_NS));
         let mut ready = Vec::with_capacity(READY_MAX);
         while !self.stopped {
             let mut turn = catch_unwind(AssertUnwindSafe(|| self.turn(&mut ready)));
@@ -195,13 +199,15 @@ impl Worker {
         self.pause();
         ready.clear();
         let (has_sessions, until_us) = (!self.by_id.is_empty(), self.next_timer_us());
-        let timeout = until_us.and_then(|until_us| self.time_until(until_us));
+        let timeout = match self.pacing.may_wait() {
+            true => until_us.and_then(|until_us| self.time_until(until_us)),
+            false => Some(Timespec::default()),
+        };
         // An interrupted wait is treated as returning no events.
         let _ = epoll::wait(self.sockets.epoll(), spare_capacity(ready), timeout.as_ref());
         self.check_stall(if has_sessions { self.next_round_us } else { u64::MAX });
-        let mut tokens = ready.iter().map(|event| event.data.u64());
-        self.pacing.on_turn(self.stall.awake_us(), self.by_id.len(), tokens.clone());
-        if tokens.any(|token| token == WAKE) {
+        self.pacing.on_turn(self.stall.awake_us(), self.by_id.len(), !ready.is_empty());
+        if ready.iter().any(|event| event.data.u64() == WAKE) {
             let _ = rustix::io::read(&self.wake, &mut [0; 8]);
         }
         // Commands come first, so that a packet meets the newest plan.
