@@ -1,8 +1,8 @@
 //! G.722 frames of several streams, which are coded in step before their sessions ask for them.
 //!
-//! Queueing a frame changes nothing in its stream. A coder takes a result only if its state and its input equal those of
-//! the job, and otherwise codes the frame itself. So a packet that the relay then drops, or a frame that it never sends,
-//! costs only time.
+//! Queueing a frame changes nothing in its stream. A coder takes a result only if its state and its input equal those
+//! of the job, and otherwise codes the frame itself. So a packet that the relay then drops, or a frame that it never
+//! sends, costs only time.
 
 use super::g722::G722;
 use super::g722::in_step::{self, Job, LANES};

@@ -1,7 +1,7 @@
 //! The task of one TCP, TLS or WebSocket connection. It frames incoming messages and writes queued ones, one at a time.
 //!
-//! A task is as large as its largest state, and an `async fn` keeps a copy of each argument. So the connection, its stream
-//! and its handshake are boxed, and only pointers are passed on.
+//! A task is as large as its largest state, and an `async fn` keeps a copy of each argument. So the connection, its
+//! stream and its handshake are boxed, and only pointers are passed on.
 
 use std::convert::Infallible;
 use std::future::Future;

@@ -1,5 +1,5 @@
-//! Reads several UDP datagrams with one `recvmmsg`. A result that is not full also shows that the socket is empty, which
-//! saves the read that would find nothing.
+//! Reads several UDP datagrams with one `recvmmsg`. A result that is not full also shows that the socket is empty,
+//! which saves the read that would find nothing.
 
 use std::cell::RefCell;
 use std::io::{self, IoSliceMut};

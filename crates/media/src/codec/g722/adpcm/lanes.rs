@@ -1,5 +1,5 @@
-//! The sub-band coders of eight streams, each in one lane of a vector. Every step gives the same bits as its namesake in
-//! the parent module, but has no branch.
+//! The sub-band coders of eight streams, each in one lane of a vector. Every step gives the same bits as its namesake
+//! in the parent module, but has no branch.
 
 use std::array::from_fn;
 
@@ -19,8 +19,8 @@ pub(in crate::codec::g722) struct UpperBands(Predictors, Scales<10, 22_528>);
 
 struct Scales<const SHIFT: i32, const LOG_MAX: i32> {
     log: i16x8,
-    /// The scale factor times -2. The upper half of a product with it is thus shifted by 15 bits, and unlike 32,768, the
-    /// largest value fits.
+    /// The scale factor times -2. The upper half of a product with it is thus shifted by 15 bits, and unlike 32,768,
+    /// the largest value fits.
     factor: i16x8,
 }
 
