@@ -11,6 +11,7 @@ mod commands;
 mod conferences;
 mod end_ports;
 mod freeze;
+mod futility;
 mod kernel;
 mod live;
 mod pacing;

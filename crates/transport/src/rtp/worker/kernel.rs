@@ -13,15 +13,12 @@ use tandem_media::packet::Header;
 use tandem_media::plan::EndId;
 use tandem_media::relay::{Relay, Shortcut};
 
+use super::futility::Futility;
 use super::live::WorkerResources;
 use crate::rtp::counters::{Counters, Tally};
 
 /// The longest grant. After it, the worker relays one packet, which meets the current routes and packet filter.
 const GRANT_MAX: Duration = Duration::from_secs(1);
-/// After this many grants in a row under which the kernel has forwarded nothing, a stream stays with the worker for
-/// [`PAUSE_US`]. Fewer would exclude a phone that sends its packets in bunches.
-const FUTILE_MAX: u8 = 4;
-const PAUSE_US: u64 = 2_000_000;
 
 /// Returns how long this node may still act.
 pub type LeaseTime = Arc<dyn Fn() -> Duration + Send + Sync>;
@@ -40,8 +37,7 @@ pub(super) struct KernelStreams(Vec<Inlet>);
 #[derive(Debug, Default)]
 struct Inlet {
     grant: Option<Grant>,
-    futile: u8,
-    paused_until_us: u64,
+    futility: Futility,
 }
 
 /// The worker's next step for a grant.
@@ -71,7 +67,7 @@ impl KernelStreams {
         if self.0.len() <= index {
             self.0.resize_with(index + 1, Inlet::default);
         }
-        let Some(inlet) = self.0.get_mut(index).filter(|inlet| now_us >= inlet.paused_until_us) else {
+        let Some(inlet) = self.0.get_mut(index).filter(|inlet| inlet.futility.allows_grant(now_us)) else {
             return;
         };
         let span_us = (kernel.lease)().min(GRANT_MAX).as_micros() as u64;
@@ -101,10 +97,7 @@ impl KernelStreams {
                 Some(Step::CatchUp) => kernel.maps.read(grant, &mut each),
                 Some(Step::TakeBack) => {
                     let forwarded = inlet.take_back(kernel, &mut each);
-                    inlet.futile = if forwarded == 0 { inlet.futile + 1 } else { 0 };
-                    if inlet.futile == FUTILE_MAX {
-                        (inlet.futile, inlet.paused_until_us) = (0, clock.monotonic_us() + PAUSE_US);
-                    }
+                    inlet.futility.note_grant(forwarded, clock.monotonic_us());
                 }
                 None => {}
             }
