@@ -202,6 +202,13 @@ groups:
         annotations:
           summary: "Calls on a node may have choppy audio"
           runbook: deploy/runbooks/audio-at-risk.md
+      - alert: TandemKernelRelayFailed
+        expr: max(tandem_alerts{job="tandem", kind="kernel_relay_failed"}) > 0
+        for: 0s
+        labels: {severity: ticket, kind: kernel_relay_failed}
+        annotations:
+          summary: "The kernel has stopped forwarding a node's RTP, so its calls take several times the CPU"
+          runbook: deploy/runbooks/audio-at-risk.md
       - alert: TandemRefusesWork
         expr: max(tandem_alerts{job="tandem", kind="node_overloaded"}) > 0
         for: 15s
