@@ -123,7 +123,7 @@ pub(super) struct RtpTable {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(variant_identifier, rename_all = "lowercase", expecting = r#""auto", "on" or "off""#)]
 pub(crate) enum KernelMode {
     Auto,
     On,

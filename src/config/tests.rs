@@ -42,6 +42,16 @@ fn a_dscp_is_a_class_name_or_a_number() {
 }
 
 #[test]
+fn a_wrong_kernel_mode_is_refused_with_the_right_ones() {
+    let with = |mode| parse(&WHOLE.replace("[rtp]\n", &format!("[rtp]\nkernel = {mode}\n")));
+    assert_eq!(with("\"off\"").unwrap().rtp_kernel, KernelMode::Off);
+    for wrong in ["true", "1", "\"yes\""] {
+        let error = with(wrong).unwrap_err();
+        assert!(["rtp.kernel", "auto", "off"].iter().all(|word| error.contains(word)), "{error}");
+    }
+}
+
+#[test]
 fn the_shares_of_a_node_can_be_set_within_limits() {
     let with = |keys: &str| parse(&format!("{WHOLE}[shares]\n{keys}\n")).map(|config| config.shares);
     let set = with("body_memory = { each_tenant = 8, all_tenants = 64, operators = 32 }").unwrap();
