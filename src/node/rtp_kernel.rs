@@ -1,5 +1,6 @@
 //! Connects the media workers to the kernel's relay, and makes `tandem doctor` say where RTP is forwarded.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::UnixStream;
@@ -12,7 +13,7 @@ use tandem_cluster::Cluster;
 use tandem_kernel_relay::loader::{self, Hook};
 use tandem_kernel_relay::{Request, Unavailable};
 use tandem_transport::rtp::Engine;
-use tokio::io::AsyncReadExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
 use crate::config::{Config, KernelMode};
@@ -23,6 +24,14 @@ const LOADER_SOCKET: &str = "/run/tandem-rtp.socket";
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 const RESTART_DELAY: Duration = Duration::from_secs(1);
 const RETRY_DELAY: Duration = Duration::from_secs(60);
+const INTERFACE_INTERVAL: Duration = Duration::from_secs(10);
+const ADVICE: &str = "see `tandem runbook audio-at-risk`, and docs/operations/rtp-in-the-kernel.md";
+
+/// Why the node no longer uses a loader that has worked.
+enum Ended {
+    ByLoader,
+    ForNewInterface,
+}
 
 /// Runs the loader for the node that is connected to the standard input.
 pub(crate) fn run_loader() -> anyhow::Result<()> {
@@ -66,17 +75,16 @@ pub(super) async fn serve(
         engine.leave_kernel();
         is_expected |= ended.is_ok();
         let (reason, delay) = match ended {
-            Ok(()) => ("the loader has ended".to_owned(), RESTART_DELAY),
+            Ok(Ended::ForNewInterface) => continue,
+            Ok(Ended::ByLoader) => ("the loader has ended".to_owned(), RESTART_DELAY),
             Err(Unavailable(reason)) => (reason, RETRY_DELAY),
         };
         if is_expected {
-            tracing::warn!(alert = "kernel_relay_failed", "RTP is relayed in userspace, because {reason}");
+            tracing::warn!(alert = "kernel_relay_failed", "RTP fell back to userspace, because {reason}");
         }
         let state = format!("in userspace, because {reason}");
         match mode {
-            KernelMode::On => {
-                cluster.warn(CHECK, std::iter::once(state), "see \"RTP in the kernel\" in the manual")
-            }
+            KernelMode::On => cluster.warn(CHECK, std::iter::once(state), ADVICE),
             KernelMode::Auto | KernelMode::Off => cluster.confirm(CHECK, state),
         }
         tokio::time::sleep(delay).await;
@@ -84,7 +92,8 @@ pub(super) async fn serve(
 }
 
 /// Returns when the loader has ended.
-async fn use_loader(cluster: &Cluster, engine: &Engine, request: Request) -> Result<(), Unavailable> {
+async fn use_loader(cluster: &Cluster, engine: &Engine, request: Request) -> Result<Ended, Unavailable> {
+    let attached = interfaces().await;
     let failed =
         |error: std::io::Error| Unavailable(format!("the connection to the loader has failed: {error}"));
     let loader = connect()?;
@@ -98,8 +107,43 @@ async fn use_loader(cluster: &Cluster, engine: &Engine, request: Request) -> Res
     engine.use_kernel(&maps?, Arc::new(move || lease.remaining()))?;
     cluster.confirm(CHECK, "in the kernel".to_owned());
     loader.set_nonblocking(true).map_err(failed)?;
-    let _ = tokio::net::UnixStream::from_std(loader).map_err(failed)?.read_u8().await;
-    Ok(())
+    tracing::info!("the kernel forwards RTP");
+    let mut loader = tokio::net::UnixStream::from_std(loader).map_err(failed)?;
+    tokio::select! {
+        _ = loader.read_u8() => return Ok(Ended::ByLoader),
+        () = until_new_interface(cluster, &attached) => {}
+    }
+    tracing::info!("an interface is new; replacing the loader for RTP");
+    engine.leave_kernel();
+    // A loader that ends after its successor has started would remove that one's clsact filters.
+    let _ = loader.shutdown().await;
+    let _ = tokio::time::timeout(ANSWER_TIMEOUT, loader.read_u8()).await;
+    Ok(Ended::ForNewInterface)
+}
+
+/// A loader attaches only to the interfaces that have an address when it starts.
+async fn until_new_interface(cluster: &Cluster, attached: &BTreeSet<(u32, bool)>) {
+    loop {
+        cluster.polls().pause(INTERFACE_INTERVAL).await;
+        if !interfaces().await.is_subset(attached) {
+            return;
+        }
+    }
+}
+
+/// The index of each Ethernet interface, with each family of its addresses. A container's veth has only a link-local
+/// address, and does not count.
+async fn interfaces() -> BTreeSet<(u32, bool)> {
+    let all = tokio::task::spawn_blocking(pnet_datalink::interfaces).await.unwrap_or_default();
+    let ethernet = all.iter().filter(|interface| interface.is_broadcast());
+    let addresses =
+        ethernet.flat_map(|interface| interface.ips.iter().map(|network| (interface.index, network.ip())));
+    let is_routable =
+        |address: &IpAddr| !matches!(address, IpAddr::V6(address) if address.is_unicast_link_local());
+    addresses
+        .filter(|(_, address)| is_routable(address))
+        .map(|(index, address)| (index, address.is_ipv6()))
+        .collect()
 }
 
 /// Root starts its own loader, which is then in the node's network namespace.
@@ -116,7 +160,11 @@ fn connect() -> Result<UnixStream, Unavailable> {
         command.arg0("tandem").args(["node", "rtp-loader"]).process_group(0);
         command.stdin(OwnedFd::from(theirs)).stdout(Stdio::null()).stderr(Stdio::null());
         let mut child = command.spawn()?;
-        tokio::spawn(async move { child.wait().await });
+        tokio::spawn(async move {
+            if let Some(status) = child.wait().await.ok().filter(|status| !status.success()) {
+                tracing::warn!(%status, "the loader for RTP has failed");
+            }
+        });
         Ok(ours)
     };
     start().map_err(|error| Unavailable(format!("the loader does not start: {error}")))

@@ -2,6 +2,7 @@
 
 use crate::support::alerts::{await_cleared, await_raised, skip_hold_time};
 use crate::support::demo::Demo;
+use crate::support::namespace::{ip, isolated};
 use crate::support::phone::{Call, Phone};
 use crate::support::rtp::{RtpEndpoint, exchange_rtp};
 use crate::support::talk::ConnectedCall;
@@ -70,4 +71,21 @@ fn the_kernel_forwards_a_call_until_its_node_freezes_and_a_lost_loader_costs_no_
     demo.restart(1);
     skip_hold_time(&demo);
     await_cleared(&demo, 1, AlertKind::KernelRelayFailed);
+}
+
+#[test]
+fn a_new_interface_gets_the_programs_without_an_alert() {
+    isolated(|| {
+        let demo =
+            Demo::start().reconfigured(|_, config| config.replace("[rtp]\n", "[rtp]\nkernel = \"on\"\n"));
+        let is_in_kernel =
+            || demo.doctor_finding(1, 1, "RTP forwarding").filter(|(_, what)| what == "in the kernel");
+        eventually(SOON, "the programs", is_in_kernel);
+        let first = loader_of(demo.pid(1)).expect("a loader");
+        ip("link add late type veth peer name far");
+        ip("address add 192.0.2.1/24 dev late");
+        let is_new = |pid: &String| *pid != first && !pid.contains('\n');
+        eventually(3 * SOON, "another loader", || loader_of(demo.pid(1)).filter(is_new));
+        assert!(!demo.logs().contains("fell back"));
+    });
 }
