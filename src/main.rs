@@ -26,8 +26,14 @@ use clap::Parser;
 use crate::cli::Cli;
 
 /// With glibc's allocator, a call costs a sixth more CPU time.
+#[cfg(not(feature = "faults"))]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+#[cfg(feature = "faults")]
+#[global_allocator]
+static ALLOCATOR: stats_alloc::StatsAlloc<mimalloc::MiMalloc> =
+    stats_alloc::StatsAlloc::new(mimalloc::MiMalloc);
 
 fn main() -> ExitCode {
     let cli = Cli::parse();

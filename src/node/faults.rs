@@ -9,6 +9,7 @@
 //! - `cut NODE`, `cut-in NODE`, `cut-out NODE`, `delay NODE MS`, `loss NODE PERCENT` and `rate NODE KBIT` inject faults
 //!   on the link to another node. `heal` clears them.
 //! - `clock MS` offsets the wall clock.
+//! - `heap` answers with the number of allocations so far, and the live bytes.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -51,7 +52,11 @@ async fn answer(
     let mut lines = BufReader::new(read).lines();
     while let Some(line) = lines.next_line().await? {
         let words: Vec<&str> = line.split_whitespace().collect();
+        let heap = crate::ALLOCATOR.stats();
+        let live = heap.bytes_allocated.saturating_sub(heap.bytes_deallocated);
+        let heap = format!("{} {live}\n", heap.allocations + heap.reallocations);
         let answer: &[u8] = match words.as_slice() {
+            ["heap"] => heap.as_bytes(),
             ["panic", "follower"] => {
                 if let Some(switch) = switch {
                     switch.inject_follower_fault();

@@ -5,6 +5,7 @@ mod alerts;
 mod apply_failure;
 mod clock;
 mod cloud_scripts;
+mod cost;
 mod divergence;
 mod doctor;
 mod force_quorum;
