@@ -8,8 +8,10 @@ use tokio::time::Instant;
 
 /// How long background proposals wait for others to share a group with.
 const LINGER: Duration = Duration::from_millis(30);
-/// The time between a busy node's groups of calls. A free call's creation waits as long for an immediate answer.
-const CALL_INTERVAL: Duration = Duration::from_millis(5);
+/// How long a free call's creation waits for an immediate answer.
+const ANSWER_WAIT: Duration = Duration::from_millis(5);
+/// The time between a busy node's groups of calls. The runtime's timer adds up to 1 ms.
+const CALL_INTERVAL: Duration = Duration::from_millis(3);
 /// The time between a busy node's groups of bindings and subscriptions.
 const PHONE_INTERVAL: Duration = Duration::from_millis(20);
 /// A node is busy after this many proposals in one [`WINDOW`], which is about 100 calls per second.
@@ -66,14 +68,14 @@ impl Pacing {
         self.last_sent = now;
     }
 
-    /// The latest time at which a group with such a proposal is sent, if the group was started at `started`.
-    pub(crate) fn due(&self, started: Instant, urgency: Urgency) -> Instant {
+    /// The latest time at which a group with such a proposal is sent, if the proposal came at `arrived`.
+    pub(crate) fn due(&self, arrived: Instant, urgency: Urgency) -> Instant {
         match urgency {
-            Urgency::Background => started + LINGER,
-            Urgency::Ringing => started + CALL_INTERVAL,
-            Urgency::Call if self.is_busy => started.max(self.last_sent + CALL_INTERVAL),
-            Urgency::Phone if self.is_busy => started.max(self.last_sent + PHONE_INTERVAL),
-            Urgency::Call | Urgency::Phone | Urgency::Immediate => started,
+            Urgency::Background => arrived + LINGER,
+            Urgency::Ringing => arrived + ANSWER_WAIT,
+            Urgency::Call if self.is_busy => arrived.max(self.last_sent + CALL_INTERVAL),
+            Urgency::Phone if self.is_busy => arrived.max(self.last_sent + PHONE_INTERVAL),
+            Urgency::Call | Urgency::Phone | Urgency::Immediate => arrived,
         }
     }
 }
@@ -95,6 +97,6 @@ mod tests {
     #[test]
     fn calls_and_phones_wait_for_each_other_only_on_a_busy_node() {
         assert_eq!(waits_after(200), [30, 5, 0, 0, 0]);
-        assert_eq!(waits_after(400), [30, 5, 20, 5, 0]);
+        assert_eq!(waits_after(400), [30, 5, 20, 3, 0]);
     }
 }

@@ -204,13 +204,14 @@ impl InFlight {
 /// Starts a group, and adds proposals until one of them is due or the group is large.
 async fn start_group(queue: &mut mpsc::UnboundedReceiver<Queued>, pacing: &Pacing) -> Option<Vec<Queued>> {
     let first = queue.recv().await?;
-    let (mut group, started) = (vec![first], Instant::now());
-    let mut due = pacing.due(started, first.urgency);
-    while due > started && group.len() < LARGE {
+    let (mut group, mut arrived) = (vec![first], Instant::now());
+    let mut due = pacing.due(arrived, first.urgency);
+    while due > arrived && group.len() < LARGE {
         let Ok(next) = tokio::time::timeout_at(due, queue.recv()).await else { break };
         let next = next?;
         group.push(next);
-        due = due.min(pacing.due(started, next.urgency));
+        arrived = Instant::now();
+        due = due.min(pacing.due(arrived, next.urgency));
     }
     Some(group)
 }
@@ -282,6 +283,20 @@ async fn send_to(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_creation_that_joins_a_lingering_group_still_waits_for_its_answer() {
+        let ((sender, mut queue), began) = (mpsc::unbounded_channel(), Instant::now());
+        tokio::spawn(async move {
+            for (after_ms, urgency) in [(0, Urgency::Background), (16, Urgency::Ringing), (2, Urgency::Call)]
+            {
+                tokio::time::sleep(Duration::from_millis(after_ms)).await;
+                sender.send(Queued { seq: after_ms, urgency, call: None }).unwrap();
+            }
+        });
+        let group = start_group(&mut queue, &Pacing::new(began)).await.unwrap();
+        assert_eq!((group.len(), began.elapsed().as_millis()), (3, 18));
+    }
 
     #[test]
     fn a_group_waits_only_for_groups_in_flight_with_one_of_its_calls() {
