@@ -90,6 +90,9 @@ impl Base {
 /// sled counts a page by its size on disk, which is less than its size in memory. It also caches every page that it
 /// writes, so a node's memory grows with each CDR until the cache is full. The kernel caches the file as well.
 const CACHE_BYTES: u64 = 8 * 1024 * 1024;
+const PINS_PER_ROW: usize = 2;
+/// At most, on average.
+const ROWS_PER_RECORD: usize = 3;
 /// An index below this size never counts as bloated.
 const BLOATED_BYTES: u64 = 256 * 1024 * 1024;
 /// Precedes the number in an `N` row. A release that cannot read runs takes it for the number, finds the index ahead of
@@ -181,9 +184,17 @@ impl SledIndex {
 
     /// Writes all rows or none.
     pub(super) fn insert_all(&self, rows: Rows) -> Result<(), ArchiveError> {
-        let mut batch = sled::Batch::default();
+        let (mut batch, count) = (sled::Batch::default(), rows.len());
         rows.into_iter().for_each(|(key, value)| batch.insert(key, value));
-        catch_panic(|| self.db.apply_batch(batch))
+        self.apply(batch, count)
+    }
+
+    /// Each row leaves a former copy of its page. sled frees 512 of those in every 128 pins of its epoch, but a whole
+    /// batch is one pin. So the copies would pile up, by tens of megabytes in a burst.
+    fn apply(&self, batch: sled::Batch, rows: usize) -> Result<(), ArchiveError> {
+        catch_panic(|| self.db.apply_batch(batch))?;
+        (0..PINS_PER_ROW * rows).for_each(|_| drop(sled::pin()));
+        Ok(())
     }
 
     pub(super) fn rows(
@@ -215,7 +226,7 @@ impl SledIndex {
             let own: Vec<&IndexEntry> = records.iter().filter(|record| record.stream == stream).collect();
             catch_panic(|| Ok(self.add_rows(&mut batch, &own)))??;
         }
-        catch_panic(|| self.db.apply_batch(batch))
+        self.apply(batch, ROWS_PER_RECORD * records.len())
     }
 
     /// Adds the rows of one stream's records to the batch.

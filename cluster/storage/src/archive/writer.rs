@@ -32,7 +32,7 @@ pub(crate) struct Writer {
 /// A stream is synced once it has more unsynced bytes than this, because they are kept in memory.
 const UNSYNCED_MAX: usize = 1024 * 1024;
 /// The most new records in one batch of sled, which keeps a copy of a page for each row until the batch ends.
-const INDEXED_MAX: usize = 512;
+const INDEXED_MAX: usize = 256;
 
 impl Worker for Writer {
     const NAME: &'static str = "archive";
