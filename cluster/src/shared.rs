@@ -9,6 +9,7 @@ use tandem_state::IntegrationAction;
 use tandem_state::nodes::lease::LeaseTiming;
 use tandem_state::{Batch, ClusterTime, Command, Event, Incarnation, NodeId, Outcome, Proposal, State};
 use tokio::sync::{broadcast, watch};
+use tokio::time::Instant;
 
 use crate::diagnostics::status::Joining;
 use crate::feed::FeedItem;
@@ -47,13 +48,15 @@ pub(crate) struct Shared {
     /// The names of present and former nodes. Held while `view` is replaced.
     names: Mutex<Names>,
     /// The states right after the last few `Tick`s. Nodes compare their hashes at these positions.
-    retained: Mutex<VecDeque<(u64, State)>>,
+    retained: Mutex<VecDeque<(u64, Instant, State)>>,
 }
 
 /// How many feed items a reader may lag.
 const FEED_ITEMS: usize = 8192;
 /// States kept for comparison.
 pub(crate) const RETAINED_MAX: usize = 8;
+/// A state keeps each part that has changed since. So it goes early once this many entries and this time have passed.
+const RETAINED_FOR: (u64, Duration) = (100, Duration::from_millis(2_500));
 
 impl Shared {
     pub(crate) fn new(node: NodeId, incarnation: Incarnation, terms: LeaseTiming) -> Shared {
@@ -206,7 +209,10 @@ impl Shared {
     /// Retains the state at a position at which every node does so.
     pub(crate) fn retain_for_hash(&self, position: u64, state: &State) {
         let mut retained = self.retained.lock().unwrap_or_else(PoisonError::into_inner);
-        retained.push_back((position, state.clone()));
+        retained.retain(|(at, since, _)| {
+            position.saturating_sub(*at) < RETAINED_FOR.0 || since.elapsed() < RETAINED_FOR.1
+        });
+        retained.push_back((position, Instant::now(), state.clone()));
         if retained.len() > RETAINED_MAX {
             retained.pop_front();
         }
@@ -215,7 +221,7 @@ impl Shared {
     /// The state retained at a position.
     pub(crate) fn retained(&self, position: u64) -> Option<State> {
         let retained = self.retained.lock().unwrap_or_else(PoisonError::into_inner);
-        retained.iter().find(|(at, _)| *at == position).map(|(_, state)| state.clone())
+        retained.iter().find(|(at, ..)| *at == position).map(|(.., state)| state.clone())
     }
 
     /// Cluster time by this node's estimate.
@@ -244,5 +250,23 @@ impl Shared {
 
     pub(crate) fn clock(&self) -> std::sync::MutexGuard<'_, Clock> {
         self.clock.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_burst_of_entries_shortens_the_time_for_which_states_are_retained() {
+        for (entries_per_tick, expected) in [(8, RETAINED_MAX), (200, 3)] {
+            let shared = Shared::new(NodeId(1), Incarnation(1), crate::Timing::default().terms());
+            let positions = (1..=20).map(|tick| tick * entries_per_tick);
+            for position in positions.clone() {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                shared.retain_for_hash(position, &State::default());
+            }
+            assert_eq!(positions.filter_map(|position| shared.retained(position)).count(), expected);
+        }
     }
 }
