@@ -3,9 +3,11 @@
 pub(crate) mod messages;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use tandem_cluster::{PeerFuture, PeerHandler};
+use tandem_sip::message::Message;
 use tandem_state::{CallId, Cause, Flow, NodeId};
 use tandem_switching::call;
 use tandem_switching::endpoint::Input;
@@ -19,6 +21,9 @@ use crate::sip::client::Client;
 use crate::sip::receive::incoming;
 use crate::sip::{service_addresses, stand_in};
 use messages::{CallPeerMessage, CallPeerRequest, CallPeerResponse, decode, encode};
+
+/// How long a forwarded INVITE waits for each step of catching up with the Raft log.
+const CATCH_UP_WAIT: Duration = Duration::from_secs(1);
 
 /// The handler for messages from other nodes.
 pub(crate) struct Peers {
@@ -68,9 +73,7 @@ impl PeerHandler for Peers {
                 self.client.sockets.hep.link_relayed(&bytes, &correlation_id);
                 self.send(from, flow, bytes);
             }
-            Some(CallPeerMessage::Received { flow, bytes }) => {
-                incoming(&self.client, flow, Bytes::from(bytes))
-            }
+            Some(CallPeerMessage::Received { flow, bytes }) => self.receive(flow, Bytes::from(bytes)),
             Some(CallPeerMessage::FlowLost { flow }) => self.client.endpoints.send(Input::FlowLost { flow }),
             Some(CallPeerMessage::RecordingPiece(piece)) => self.recordings.write(&piece),
             Some(CallPeerMessage::RecordingCommitted(name)) => self.recordings.delete(&name),
@@ -83,6 +86,23 @@ impl PeerHandler for Peers {
 }
 
 impl Peers {
+    /// Another node forwards an INVITE without a dialog because of a call in its view, as for a pickup or a transfer.
+    /// This node owns that call, but its own view may not show it yet.
+    fn receive(&self, flow: Flow, bytes: Bytes) {
+        let is_new = |invite: Message| invite.to().tag().is_none();
+        if !bytes.starts_with(b"INVITE ") || !Message::parse(bytes.clone()).is_ok_and(is_new) {
+            return incoming(&self.client, flow, bytes);
+        }
+        let client = self.client.clone();
+        tokio::spawn(async move {
+            let cluster = &client.node.cluster;
+            if let Ok(Ok(position)) = tokio::time::timeout(CATCH_UP_WAIT, cluster.read_index()).await {
+                cluster.wait_applied(position, CATCH_UP_WAIT).await;
+            }
+            incoming(&client, flow, bytes);
+        });
+    }
+
     fn await_applied(&self, position: u64) -> PeerFuture {
         let cluster = self.client.node.cluster.clone();
         Box::pin(async move {

@@ -125,6 +125,21 @@ fn a_semi_attended_transfer_connects_the_caller_when_the_ringing_phone_answers()
 }
 
 #[test]
+fn a_semi_attended_transfer_joins_a_consultation_whose_node_lags_behind_the_log() {
+    let mut office = Office::open(json!({}));
+    office.carla = Phone::registered(&office.demo, &office.demo.account(), 2);
+    eventually(SOON, "n3 leads", || {
+        let _ = office.demo.request(3, "POST", "/v1/cluster/nodes/n3/lead", "");
+        office.demo.leader(3).filter(|leader| *leader == 3)
+    });
+    assert_eq!(office.demo.fault(2, "delay n3 150"), "done");
+    let number = office.carla.account.number.clone();
+    let mut consultation = office.consult_and_transfer(&number, 180, |carla| drop(carla.ring_incoming()));
+    office.ben.expect(&mut consultation, 487);
+    assert!(!office.carla.receives("CANCEL", Duration::from_millis(200)), "the phone keeps ringing");
+}
+
+#[test]
 fn a_phone_that_ignores_replaces_is_joined_by_a_link() {
     let mut office = Office::open(json!({}));
     let (number, mut consulted) = (office.carla.account.number.clone(), None);
