@@ -343,13 +343,15 @@ impl Demo {
         workers.into_iter().for_each(|worker| self.await_exit(worker));
     }
 
-    /// Waits until a process has exited, even if it is still a zombie.
+    /// Waits until a process has exited, even if it is still a zombie. The main thread becomes a zombie before
+    /// the others have ended, and the sockets stay open until the last one has.
     #[track_caller]
     pub fn await_exit(&self, pid: u32) {
         eventually(SOON * 3, "the process has ended", || {
             let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
             let state = stat.rsplit_once(") ").and_then(|(_, rest)| rest.chars().next());
-            matches!(state, None | Some('Z')).then_some(())
+            let threads = std::fs::read_dir(format!("/proc/{pid}/task")).map_or(0, Iterator::count);
+            (matches!(state, None | Some('Z')) && threads <= 1).then_some(())
         });
     }
 
