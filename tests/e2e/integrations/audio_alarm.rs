@@ -43,5 +43,14 @@ fn late_timers_raise_an_alarm_that_every_node_shows_until_they_end() {
         demo.metric(1, LATE_TIMERS).filter(|raised| *raised == 0.0)
     });
     assert!(!demo.member(1, 1).unwrap()["audio_alarm"].as_str().is_some_and(is_late));
-    await_cleared(&demo, 2, AlertKind::AudioAtRisk);
+    // A virtual machine's CPU steal is the alert's other cause, and the test cannot end that.
+    let has_steal = eventually(SOON * 9, "no alert is about timers", || {
+        let alerts = demo.items(2, "/v1/alerts");
+        let of_audio = alerts.iter().filter(|alert| alert["kind"] == "audio_at_risk");
+        let texts: Vec<&str> = of_audio.map(|alert| alert["message"].as_str().unwrap()).collect();
+        texts.iter().all(|text| text.contains("(steal)") && !is_late(text)).then_some(!texts.is_empty())
+    });
+    if !has_steal {
+        await_cleared(&demo, 2, AlertKind::AudioAtRisk);
+    }
 }
