@@ -61,12 +61,18 @@ fn phones(demo: &Demo, first: u64, count: usize) -> register::Phones {
     }
 }
 
+fn add_extensions(demo: &Demo, count: usize) {
+    let extensions = (1_000..1_000 + count).map(|n| json!({"number": n.to_string(), "password": PASSWORD}));
+    let extensions: Vec<_> = extensions.collect();
+    demo.apply(&json!({"tenants": [{"name": "town", "domain": "town.example", "extensions": extensions}]}));
+}
+
 /// Each phone registers, and then refreshes its binding. It answers a challenge each time.
-fn register_twice(phones: &register::Phones) {
+fn register(phones: &register::Phones, refreshes: u32) {
     let options = register::Options {
         phones: phones.clone(),
         rate: 250.0,
-        rounds: 1,
+        rounds: refreshes,
         fresh: false,
         avalanche: None,
         keep_nonce: false,
@@ -111,23 +117,19 @@ fn place_calls(callers: register::Phones, callees: register::Phones) {
 }
 
 #[test]
-fn a_call_a_refresh_a_ping_and_a_phone_cost_no_more_than_their_budgets() {
+fn a_call_a_refresh_and_a_ping_cost_no_more_than_their_budgets() {
     let demo = Demo::start();
     eventually(SOON, "n1 leads", || {
         let _ = demo.request(1, "POST", "/v1/cluster/nodes/n1/lead", "");
         demo.leader(1).filter(|leader| *leader == 1)
     });
-    // A follower has no SIP trace and no transactions, which would hide the phones' own memory.
-    let empty = heap(&demo, 2).1;
-    let extensions = (1_000..1_000 + PHONES).map(|n| json!({"number": n.to_string(), "password": PASSWORD}));
-    let extensions: Vec<_> = extensions.collect();
-    demo.apply(&json!({"tenants": [{"name": "town", "domain": "town.example", "extensions": extensions}]}));
+    add_extensions(&demo, PHONES);
 
     let all = phones(&demo, 1_000, PHONES);
     let metric = |name: &str| demo.metric(1, name).unwrap_or(0.0);
     let registers = || metric("tandem_sip_requests_total{method=\"REGISTER\",transport=\"udp\"}");
     let (refreshing, refreshes) = std::thread::scope(|scope| {
-        let phones = scope.spawn(|| register_twice(&all));
+        let phones = scope.spawn(|| register(&all, 1));
         eventually(3 * SOON, "the refreshes begin", || (registers() > 2.1 * PHONES as f64).then_some(()));
         let mut before = 0.0;
         let counts = count(&demo, || {
@@ -147,17 +149,32 @@ fn a_call_a_refresh_a_ping_and_a_phone_cost_no_more_than_their_budgets() {
     socket.set_read_timeout(Some(Duration::from_secs(40))).unwrap();
     answer_pings(&socket, 1);
     let ping = each(PHONES - 1, &|| answer_pings(&socket, PHONES - 1));
-    let phone = (heap(&demo, 2).1 - empty) / PHONES as f64;
     drop(socket);
     let (callers, callees) = (phones(&demo, 1_000, 100), register::Phones { count: 100, ..all });
     let call =
         each(CALLS, &|| place_calls(register::Phones { first: 2_000, ..callers.clone() }, callees.clone()));
 
-    println!("call {call:.2?}, refresh {refresh:.2?}, ping {ping:.2?}, phone {phone:.0} bytes");
+    println!("call {call:.2?}, refresh {refresh:.2?}, ping {ping:.2?}");
     // A quiet machine batches less, so it makes the most system calls. Raise a budget only on purpose.
     let budgets = [(call, [2.6, 70.0, 1_350.0]), (refresh, [0.05, 7.0, 125.0]), (ping, [0.05, 3.5, 45.0])];
     for (cost, budget) in budgets {
         assert!(cost.iter().zip(budget).all(|(cost, most)| *cost <= most), "{cost:?} of {budget:?}");
     }
-    assert!(phone <= 3_300.0, "{phone}");
+}
+
+#[test]
+fn a_phone_takes_no_more_memory_than_its_budget() {
+    // The heap varies by about 2 MB between runs, which is 250 bytes for each of this many phones.
+    const MANY: usize = 8_000;
+    let demo = Demo::start();
+    // This node has no SIP trace and no transactions, which would hide the phones' own memory.
+    let empty = heap(&demo, 2).1;
+    add_extensions(&demo, MANY);
+    register(&phones(&demo, 1_000, MANY), 0);
+    // A node retains its states of the last seconds.
+    eventually(2 * SOON, "the heap is within its budget", || {
+        let phone = (heap(&demo, 2).1 - empty) / MANY as f64;
+        println!("{phone:.0} bytes");
+        (phone <= 3_300.0).then_some(())
+    });
 }
