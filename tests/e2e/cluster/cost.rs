@@ -27,7 +27,7 @@ fn heap(demo: &Demo, node: u8) -> (f64, f64) {
     (allocations.parse().unwrap(), live.parse().unwrap())
 }
 
-/// What n1 does during `work`, and the seconds of that. A thread's waits depend on the scheduler, so they do not count.
+/// n1's counts during `work`, and its seconds. A thread's waits depend on the scheduler, so they do not count.
 fn count(demo: &Demo, work: impl FnOnce()) -> (Counts, f64) {
     let position = || demo.metric(1, "tandem_raft_applied").expect("the metric");
     let first_position = position();

@@ -19,7 +19,7 @@ pub struct G722Batch {
 
 #[derive(Debug)]
 struct Jobs<I> {
-    /// What each job started from.
+    /// The input of each job.
     inputs: Vec<I>,
     jobs: Vec<Job>,
     is_done: bool,

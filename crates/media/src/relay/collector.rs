@@ -33,11 +33,11 @@ pub struct Arrival<T> {
     pub end: EndId,
     /// The time of arrival.
     pub at_us: u64,
-    /// What else the owner needs to handle it.
+    /// The other data that the owner needs to handle it.
     pub via: T,
 }
 
-/// What the owner must do for the session of an [`Arrival`].
+/// The action that the owner must take for the session of an [`Arrival`].
 #[derive(Debug)]
 pub enum Step<'a> {
     /// Handle the datagram at its time of arrival, RTP with [`Relay::handle_rtp_with`]. Do not poll for packets.

@@ -17,7 +17,7 @@ enum Progress {
     Decided(Box<Outcome>),
 }
 
-/// What the call does about its answer.
+/// The call's next step for its answer.
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::call) enum Next {
     Wait,
