@@ -421,7 +421,7 @@ const RTP: &[Metric] = &[
         "tandem_rtp_late_rounds_total",
         "The periods in `tandem_rtp_rounds_total` that passed while a worker's timer was overdue.",
     ),
-    counter("tandem_rtp_batch_pauses_total", "Pauses of up to 0.15 ms in which a busy media worker let packets accumulate."),
+    counter("tandem_rtp_batch_pauses_total", "Short pauses in which a busy media worker let packets accumulate."),
     gauge(
         "tandem_cpu_steal_ratio",
         "The share of this machine's CPU time that its hypervisor withheld in the last 2 s, from 0 to 1.",
