@@ -138,12 +138,18 @@ async fn a_restored_data_directory_must_join_as_a_new_node() {
 async fn a_node_that_lost_its_log_tail_must_join_as_a_new_node() {
     let mut world = World::three().await;
     world.until_apply_version_is_newest().await;
-    world.propose(0, tenant("acme")).await;
+    // The log keeps every change of membership. Without one of them, the node would not even start.
+    world.propose(0, tenant("kept")).await;
     world.settle().await;
     let victim = (world.leader().await + 1) % 3;
-    world.kill(victim).await;
+    let kept = world.log_bytes(victim);
     // Losing only unacknowledged entries, such as the lease release or a renewal, would be harmless.
-    world.truncate_log(victim, 600);
+    for name in ["lost", "also-lost"] {
+        world.propose(0, tenant(name)).await;
+        world.settle().await;
+    }
+    world.kill(victim).await;
+    world.truncate_log(victim, kept);
     let node = world.start_at(victim, &world.data(victim)).await.unwrap();
     let why = tokio::time::timeout(Duration::from_secs(20), node.failed()).await.unwrap();
     assert!(why.contains("has lost writes"), "{why}");

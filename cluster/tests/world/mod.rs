@@ -252,11 +252,15 @@ impl World {
         std::fs::write(path, bytes).unwrap();
     }
 
-    /// Truncates the newest log file by `bytes`.
+    /// The size of the newest log file.
+    pub(crate) fn log_bytes(&self, at: usize) -> u64 {
+        std::fs::metadata(self.log_file(at)).unwrap().len()
+    }
+
+    /// Truncates the newest log file to `bytes`.
     pub(crate) fn truncate_log(&self, at: usize, bytes: u64) {
-        let file = std::fs::File::options().write(true).open(self.log_file(at)).unwrap();
-        let length = file.metadata().unwrap().len();
-        file.set_len(length - bytes).unwrap();
+        assert!(bytes < self.log_bytes(at));
+        std::fs::File::options().write(true).open(self.log_file(at)).unwrap().set_len(bytes).unwrap();
     }
 
     /// Flips a bit of the first record.
