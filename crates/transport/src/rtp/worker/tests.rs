@@ -179,5 +179,7 @@ async fn a_call_on_spare_ports_gets_no_packet_of_their_former_calls() {
     ann.send(AFTER, anns);
     ben.send(AFTER, bens);
     assert_eq!([receive(&ben.phone), receive(&ann.phone)], [Some(AFTER); 2]);
+    // The worker adds to the engine's counters at the end of a turn, after it has sent the packets.
+    session.counters().await.unwrap();
     assert_eq!(engine.counters().received, 2);
 }
