@@ -1,6 +1,5 @@
 //! Bank statements: CAMT.053 (ISO 20022), or a table as banks export it.
 
-mod amount;
 mod camt;
 mod columns;
 mod format;

@@ -8,6 +8,7 @@
 mod answer;
 pub mod bank;
 pub mod carrier_cdrs;
+mod cells;
 pub mod contacts;
 mod decimal;
 mod errors;

@@ -4,7 +4,6 @@
 pub(crate) mod amount;
 mod columns;
 pub(crate) mod currency;
-pub(crate) mod date;
 mod identifiers;
 mod origins;
 mod prefix;

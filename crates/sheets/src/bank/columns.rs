@@ -6,10 +6,10 @@ use jiff::civil::Date;
 
 use tandem_state::Message;
 
-use super::amount::{self, DIRECTIONS};
+use crate::cells::amount::{self, DIRECTIONS};
+use crate::cells::date::{self, Order};
 use crate::layout::{Doubt, Layout, Role, SKIP, Schema, Words, is_among};
 use crate::rates::currency;
-use crate::rates::date::{self, Order};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Field {

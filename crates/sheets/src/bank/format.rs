@@ -7,10 +7,11 @@ use tandem_state::billing::money::Money;
 use tandem_state::{Message, message};
 
 use super::columns::{Field, Sheet, day};
-use super::{amount, is_currency};
+use super::is_currency;
+use crate::cells::amount;
+use crate::cells::date::{self, Order};
 use crate::decimal;
 use crate::rates::currency;
-use crate::rates::date::{self, Order};
 use crate::{Answer, advise};
 
 /// The signs that leave no doubt, although a part of them does.

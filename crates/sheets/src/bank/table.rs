@@ -6,10 +6,10 @@ use tandem_state::billing::money::Money;
 use tandem_state::commerce::bank::BankCredit;
 use tandem_state::{Message, message};
 
-use super::amount::DIRECTIONS;
 use super::columns::{self, Field, SCHEMA, STATUSES, Sheet};
 use super::format::Format;
 use super::{Incoming, Statement, real_reference};
+use crate::cells::amount::DIRECTIONS;
 use crate::errors::{ImportError, RowErrors};
 use crate::layout::{Layout, Role, is_among};
 use crate::mapping::Mapping;

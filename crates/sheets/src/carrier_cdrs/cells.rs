@@ -10,9 +10,9 @@ use tandem_state::billing::money::Money;
 use tandem_state::{ClusterTime, Message, message};
 
 use super::{BilledCall, Field, STATUSES, Sheet, UTC};
+use crate::cells::date::{self, Bound, Order};
 use crate::decimal;
 use crate::errors::excerpt;
-use crate::rates::date::{self, Bound, Order};
 use crate::rates::{amount, currency};
 use crate::table::Row;
 use crate::{Answer, advise};

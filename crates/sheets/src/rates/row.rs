@@ -8,10 +8,10 @@ use tandem_state::config::Rate;
 use tandem_state::{ClusterTime, Message, NumberClass, message};
 
 use super::columns::{Field, MONEY_FIELDS, Sheet};
-use super::date::{self, Bound, Order};
 use super::origins::{OriginReader, Origins};
 use super::versions::{Entry, FOREVER, Origin};
 use super::{Target, amount, currency, prefix, prices, status};
+use crate::cells::date::{self, Bound, Order};
 use crate::errors::{RowErrors, excerpt};
 use crate::layout::Role;
 use crate::report::RowNotes;

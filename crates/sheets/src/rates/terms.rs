@@ -4,9 +4,9 @@
 use tandem_state::{ClusterTime, Message, message};
 
 use super::columns::{Field, Sheet, words};
-use super::date::{self, Bound, Order};
 use super::remarks::Remark;
 use super::{amount, currency};
+use crate::cells::date::{self, Bound, Order};
 use crate::errors::LISTED_MAX;
 use crate::{Answer, advise};
 

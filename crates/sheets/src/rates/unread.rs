@@ -3,8 +3,8 @@
 use tandem_state::Message;
 
 use super::columns::{Field, Sheet, words};
-use super::date::{self, Bound, Order};
 use super::{amount, currency, prefix, status};
+use crate::cells::date::{self, Bound, Order};
 use crate::layout::{Doubt, is_among};
 use crate::table::Row;
 

@@ -10,7 +10,7 @@ use crate::layout::Words;
 const NOT_AN_AMOUNT: &str = "is not an amount such as 28.45";
 
 /// The words that say which way a transaction goes.
-pub(super) const DIRECTIONS: Words = Words([
+pub(crate) const DIRECTIONS: Words = Words([
     (
         "incoming",
         "c cr crdt credit crédit k kredit h haben bij in eingang gutschrift deposit incoming inflow received receipt \
@@ -49,14 +49,14 @@ fn split(cell: &str) -> Option<(String, bool)> {
 }
 
 /// Whether a cell is an amount, and if so whether it is negative.
-pub(super) fn is_negative(cell: &str) -> Option<bool> {
+pub(crate) fn is_negative(cell: &str) -> Option<bool> {
     split(cell)
         .filter(|(number, _)| number.chars().all(|c| c.is_ascii_digit() || ".,".contains(c)))
         .map(|(_, is)| is)
 }
 
 /// Parses a cell of a file whose decimal mark is `mark`, if that is known.
-pub(super) fn parse(cell: &str, mark: Option<char>, currency: &str) -> Result<Money, Message> {
+pub(crate) fn parse(cell: &str, mark: Option<char>, currency: &str) -> Result<Money, Message> {
     let (number, is_negative) = split(cell).ok_or(NOT_AN_AMOUNT)?;
     let (mark, separator) = match (mark, number.contains(','), number.contains('.')) {
         (Some(','), ..) => (',', '.'),
