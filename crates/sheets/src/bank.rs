@@ -1,8 +1,12 @@
-//! Bank statements: CAMT.053 (ISO 20022), or a table as banks export it.
+//! Bank statements: CAMT.053 (ISO 20022), OFX, MT940, or a table as banks export it.
 
 mod camt;
+mod collector;
 mod columns;
 mod format;
+mod mt940;
+mod ofx;
+mod running;
 mod table;
 
 use jiff::civil::Date;
@@ -10,6 +14,7 @@ use tandem_state::billing::money::Money;
 use tandem_state::bounds::truncate;
 use tandem_state::commerce::bank::{BankCredit, NAME_MAX, TEXT_MAX};
 
+use self::collector::Collector;
 use crate::errors::{ImportError, excerpt};
 use crate::mapping::Mapping;
 use crate::report::Report;
@@ -18,13 +23,16 @@ use crate::table::{self as tables, Limits, decode_text};
 /// The most bytes of a statement.
 pub const BYTES_MAX: usize = 32 * 1024 * 1024;
 
+/// The endings of the files in an archive that have a standard format. A bank may offer the same statement in
+/// several, so only one counts.
+const ENDINGS: [&str; 7] = [".xml", ".ofx", ".qfx", ".sta", ".mt940", ".940", ".swi"];
 /// The texts that banks write in place of a reference.
 const NO_REFERENCE: [&str; 3] = ["NOTPROVIDED", "NONREF", "NOT PROVIDED"];
 
 /// The contents of a statement.
 #[derive(Debug, Default)]
 pub struct Statement {
-    /// In the order of the file.
+    /// In the order of the file, for each account and currency.
     pub credits: Vec<BankCredit>,
     /// The number of outgoing transactions.
     pub debits: usize,
@@ -32,28 +40,76 @@ pub struct Statement {
     pub reversals: Vec<BankCredit>,
     /// The other ones that could be read.
     pub outgoing: Vec<BankCredit>,
+    /// The number of outgoing transactions that are in neither list, because they are invalid or too many.
+    pub unread_debits: usize,
+    /// One for each statement in the file. A table has one for each account and currency.
+    pub periods: Vec<Period>,
     /// The number of transactions that the bank has not booked.
     pub pending: usize,
     pub report: Report,
 }
 
-/// Reads a statement. `currency` applies to a table that states none, and may be empty.
-pub fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<Statement, ImportError> {
-    let is_xml = |text: &str| text.trim_start_matches('\u{feff}').trim_start().starts_with('<');
-    if let Some(text) = decode_text(bytes).ok().filter(|text| is_xml(text)) {
-        return Ok(camt::Parser::default().read(&text)?.finish());
+/// The transactions of one account between two balances. The periods of one file can overlap.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Period {
+    /// The IBAN or the number, in the form of [`BankCredit::account`]. Empty if the file does not name it.
+    pub account: String,
+    pub currency: String,
+    /// The balance before the first transaction. Its date is that transaction's, or an earlier one. OFX has none.
+    pub opening: Option<Balance>,
+    /// The balance after the last transaction. In OFX it is that of the download, which can be after the period.
+    pub closing: Option<Balance>,
+    /// The booked credits less the booked debits.
+    pub movement: Money,
+}
+
+/// A booked balance of an account.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Balance {
+    /// Such as `2027-01-31`.
+    pub date: String,
+    /// Negative if the account is overdrawn.
+    pub amount: Money,
+}
+
+impl Balance {
+    fn of((date, amount): (Date, Money)) -> Balance {
+        Balance { date: date.to_string(), amount }
     }
-    let files = tables::xml_files(bytes, BYTES_MAX)?;
+}
+
+/// Reads a statement. `currency` applies to a file that states none, and may be empty.
+pub fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<Statement, ImportError> {
+    let mut collector = Collector::default();
+    let text = decode_text(bytes).ok();
+    if let Some(read) = text.and_then(|text| read_standard(&text, currency, &mut collector)) {
+        return Ok(read.map(|()| collector.finish())?);
+    }
+    let files = tables::files_ending_in(&ENDINGS, bytes, BYTES_MAX)?;
     if files.is_empty() || mapping.get("file").is_some_and(|name| files.iter().all(|(own, _)| own != name)) {
         return table::read(bytes, mapping, currency);
     }
-    let add = |parser: camt::Parser, (name, bytes): &(String, Vec<u8>)| {
-        decode_text(bytes)
-            .and_then(|text| Ok(parser.read(&text)?))
-            .map_err(|why| format!("{}: {why}", excerpt(name)))
-    };
-    let mut chosen = files.iter().filter(|(name, _)| mapping.get("file").is_none_or(|wanted| wanted == name));
-    Ok(chosen.try_fold(camt::Parser::default(), add)?.finish())
+    for (name, bytes) in
+        files.iter().filter(|(name, _)| mapping.get("file").is_none_or(|wanted| wanted == name))
+    {
+        let read = decode_text(bytes).map_err(|why| why.text).and_then(|text| {
+            read_standard(&text, currency, &mut collector).ok_or("the file is not CAMT, OFX or MT940")?
+        });
+        read.map_err(|why| format!("{}: {why}", excerpt(name)))?;
+    }
+    Ok(collector.finish())
+}
+
+/// `None` if the text is in no standard format.
+fn read_standard(text: &str, currency: &str, collector: &mut Collector) -> Option<Result<(), String>> {
+    let text = text.trim_start_matches('\u{feff}');
+    if ofx::is_ofx(text) {
+        Some(ofx::read(text, currency, collector))
+    } else if text.trim_start().starts_with('<') {
+        Some(camt::read(text, collector))
+    } else {
+        mt940::is_mt940(text).then(|| mt940::read(text, collector))
+    }
 }
 
 /// Names the layout of a table by its header, so that a saved mapping finds the same bank's next statement. `None` for
@@ -88,13 +144,6 @@ struct Incoming<'a> {
 impl Incoming<'_> {
     /// The form in which it is stored and compared.
     fn into_credit(self) -> BankCredit {
-        let line = |text: &str, max: usize| {
-            let words: Vec<&str> = text
-                .split(|c: char| c.is_whitespace() || c.is_control())
-                .filter(|word| !word.is_empty())
-                .collect();
-            truncate(&words.join(" "), max).to_owned()
-        };
         BankCredit {
             date: self.date.to_string(),
             value_date: self.value_date.unwrap_or(self.date).to_string(),
@@ -103,9 +152,18 @@ impl Incoming<'_> {
             reference: line(real_reference(self.reference), NAME_MAX),
             payer: line(self.payer, NAME_MAX),
             text: line(self.text, TEXT_MAX),
-            account: line(self.account, NAME_MAX).replace(' ', "").to_ascii_uppercase(),
+            account: account_number(self.account),
         }
     }
+}
+
+fn line(text: &str, bytes_max: usize) -> String {
+    let words = text.split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty());
+    truncate(&words.collect::<Vec<_>>().join(" "), bytes_max).to_owned()
+}
+
+fn account_number(text: &str) -> String {
+    line(text, NAME_MAX).replace(' ', "").to_ascii_uppercase()
 }
 
 fn real_reference(text: &str) -> &str {

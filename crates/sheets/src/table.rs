@@ -8,7 +8,7 @@ mod workbook;
 
 use std::collections::BTreeMap;
 
-pub(crate) use self::archive::xml_files;
+pub(crate) use self::archive::files_ending_in;
 pub use self::limits::Limits;
 use tandem_state::{Message, message};
 

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
 mod bank;
+mod bank_formats;
 mod formats;
 mod fuzz;
 mod phones;

@@ -1,7 +1,5 @@
 //! Reads the ISO 20022 messages camt.053 and camt.052 in any version. It holds one entry's elements at a time.
 
-use std::collections::BTreeMap;
-
 use jiff::civil::Date;
 use quick_xml::XmlVersion;
 use quick_xml::escape::resolve_predefined_entity;
@@ -9,13 +7,13 @@ use quick_xml::events::{BytesStart, Event};
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::bank::BankCredit;
 
-use super::{Incoming, Statement, is_currency, real_reference};
+use super::collector::{Collector, Way};
+use super::{Balance, Incoming, is_currency, real_reference};
 use crate::errors::excerpt;
 
 const DEPTH_MAX: usize = 32;
 /// The elements in memory, which is enough for a batch of 10,000 transfers.
 const ELEMENTS_MAX: usize = 300_000;
-const CREDITS_MAX: usize = 30_000;
 /// The elements that hold the entries of one account.
 const STATEMENTS: [&str; 2] = ["Stmt", "Rpt"];
 
@@ -83,34 +81,47 @@ impl Element {
         texts.join(" ")
     }
 
+    fn account(&self) -> &str {
+        self.text_at(&["Acct/Id/IBAN", "Acct/Id/Othr/Id"])
+    }
+
+    /// A statement's balance of the first of these types that it has.
+    fn balance(&self, types: &[&str]) -> Option<Balance> {
+        let of_type =
+            |code: &&str| self.all("Bal").into_iter().find(|one| one.text_at(&["Tp/CdOrPrtry/Cd"]) == *code);
+        let balance = types.iter().find_map(of_type)?;
+        let (amount, _) = balance.amount()?;
+        let amount = if balance.text_at(&["CdtDbtInd"]) == "DBIT" { amount.negated() } else { amount };
+        Some(Balance::of((balance.date_at(&["Dt/Dt", "Dt/DtTm"])?, amount)))
+    }
+
     fn size(&self) -> usize {
         1 + self.children.iter().map(Element::size).sum::<usize>()
     }
 }
 
-/// Reads the files of one import, whose statements can overlap.
-#[derive(Default)]
-pub(super) struct Parser {
+struct Parser<'a> {
     /// The elements that are open, from the root.
     open: Vec<Element>,
     elements: usize,
     entries: usize,
-    /// The statements that have ended.
-    statements: usize,
-    /// The first statement that has each transfer with a reference, because those of one file can overlap.
-    seen: BTreeMap<[String; 4], usize>,
-    result: Statement,
+    /// The currency of the last entry.
+    currency: String,
+    collector: &'a mut Collector,
+}
+
+pub(super) fn read(text: &str, collector: &mut Collector) -> Result<(), String> {
+    Parser { open: Vec::new(), elements: 0, entries: 0, currency: String::new(), collector }.read(text)
 }
 
 fn malformed(error: impl std::fmt::Display) -> String {
     format!("the file is not valid XML: {error}")
 }
 
-impl Parser {
-    pub(super) fn read(mut self, text: &str) -> Result<Parser, String> {
-        let (mut reader, earlier) = (quick_xml::Reader::from_str(text), self.statements);
+impl Parser<'_> {
+    fn read(mut self, text: &str) -> Result<(), String> {
+        let (mut reader, earlier) = (quick_xml::Reader::from_str(text), self.collector.result.periods.len());
         reader.config_mut().expand_empty_elements = true;
-        (self.elements, self.entries) = (0, 0);
         loop {
             match reader.read_event().map_err(malformed)? {
                 Event::Start(start) => self.start(Element::of(&start))?,
@@ -122,17 +133,13 @@ impl Parser {
                     None => self.add_text(resolve_predefined_entity(&name).unwrap_or_default()),
                 },
                 Event::Eof if !self.open.is_empty() => return Err(malformed("it is truncated")),
-                Event::Eof if self.statements == earlier => {
+                Event::Eof if self.collector.result.periods.len() == earlier => {
                     return Err("the XML file has no bank statement; export it as CAMT.053".to_owned());
                 }
-                Event::Eof => return Ok(self),
+                Event::Eof => return Ok(()),
                 _ => {}
             }
         }
-    }
-
-    pub(super) fn finish(self) -> Statement {
-        self.result
     }
 
     fn start(&mut self, element: Element) -> Result<(), String> {
@@ -156,11 +163,11 @@ impl Parser {
         let Some(element) = self.open.pop() else { return Ok(()) };
         let statement = self.open.last().filter(|parent| STATEMENTS.contains(&parent.name.as_str()));
         if let Some(statement) = statement.filter(|_| element.name == "Ntry") {
-            let account = statement.text_at(&["Acct/Id/IBAN", "Acct/Id/Othr/Id"]).to_owned();
+            let account = statement.account().to_owned();
             self.entries += 1;
             self.add_entry(&element, &account).map_err(|why| format!("entry {}: {why}", self.entries))?;
         } else if STATEMENTS.contains(&element.name.as_str()) {
-            self.statements += 1;
+            self.end_statement(&element)?;
         } else if let Some(parent) = self.open.last_mut() {
             parent.children.push(element);
             return Ok(());
@@ -169,46 +176,38 @@ impl Parser {
         Ok(())
     }
 
+    fn end_statement(&mut self, statement: &Element) -> Result<(), String> {
+        let of_balance = statement.first(&["Bal/Amt"]).map_or("", |amount| &amount.currency);
+        let currencies = [of_balance, statement.text_at(&["Acct/Ccy"]), &self.currency];
+        let currency = currencies.into_iter().find(|code| is_currency(code)).unwrap_or_default();
+        let balances = [statement.balance(&["OPBD", "PRCD"]), statement.balance(&["CLBD"])];
+        self.collector.end_part();
+        self.collector.end_period((statement.account(), currency), balances)
+    }
+
     fn add_entry(&mut self, entry: &Element, account: &str) -> Result<(), String> {
-        match (entry.text_at(&["Sts/Cd", "Sts"]), entry.text_at(&["CdtDbtInd"])) {
-            ("BOOK" | "", "DBIT") => self.add_debit(entry, account),
-            ("BOOK" | "", "CRDT") => {
-                credits_of(entry, account)?.into_iter().for_each(|one| self.add_credit(one))
+        entry.amount().map_or("", |(_, currency)| currency).clone_into(&mut self.currency);
+        let is_reversal = matches!(entry.text_at(&["RvslInd"]), "true" | "1")
+            || !entry.all("NtryDtls/TxDtls/RtrInf").is_empty();
+        let result = &mut self.collector.result;
+        let (way, transfers) = match (entry.text_at(&["Sts/Cd", "Sts"]), entry.text_at(&["CdtDbtInd"])) {
+            ("BOOK" | "", "CRDT") => (Way::In, credits_of(entry, account)?),
+            ("BOOK" | "", "DBIT") => {
+                // No payment is booked from a debit, so its faults refuse no file.
+                let debits = credits_of(entry, account).unwrap_or_default();
+                result.debits += 1;
+                result.unread_debits += usize::from(debits.is_empty());
+                (if is_reversal { Way::Reversal } else { Way::Out }, debits)
             }
             ("BOOK" | "", other) => {
                 return Err(format!("CdtDbtInd is {:?}, not CRDT or DBIT", excerpt(other)));
             }
-            _ => self.result.pending += 1,
-        }
-        if self.result.credits.len() > CREDITS_MAX {
-            return Err(format!("the file exceeds the limit of {CREDITS_MAX} incoming transfers"));
-        }
-        Ok(())
-    }
-
-    /// A debit only helps to spot a returned transfer, so its faults refuse no file.
-    fn add_debit(&mut self, entry: &Element, account: &str) {
-        let is_reversal = matches!(entry.text_at(&["RvslInd"]), "true" | "1")
-            || !entry.all("NtryDtls/TxDtls/RtrInf").is_empty();
-        let Statement { debits, reversals, outgoing, .. } = &mut self.result;
-        *debits += 1;
-        let list = if is_reversal { reversals } else { outgoing };
-        let room = CREDITS_MAX.saturating_sub(list.len());
-        list.extend(credits_of(entry, account).into_iter().flatten().take(room));
-    }
-
-    fn add_credit(&mut self, credit: BankCredit) {
-        let key = [
-            credit.reference.clone(),
-            credit.date.clone(),
-            credit.account.clone(),
-            credit.amount.to_string(),
-        ];
-        let is_repeated = !credit.reference.is_empty()
-            && *self.seen.entry(key).or_insert(self.statements) < self.statements;
-        if !is_repeated && credit.amount > Money(0) {
-            self.result.credits.push(credit);
-        }
+            _ => {
+                result.pending += 1;
+                return Ok(());
+            }
+        };
+        transfers.into_iter().try_for_each(|one| self.collector.add(way, one))
     }
 }
 

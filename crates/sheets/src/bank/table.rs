@@ -6,14 +6,17 @@ use tandem_state::billing::money::Money;
 use tandem_state::commerce::bank::BankCredit;
 use tandem_state::{Message, message};
 
+use super::collector::{Collector, Way};
 use super::columns::{self, Field, SCHEMA, STATUSES, Sheet};
 use super::format::Format;
+use super::running::{self, Step};
 use super::{Incoming, Statement, real_reference};
 use crate::cells::amount::DIRECTIONS;
+use crate::cells::iban_in;
 use crate::errors::{ImportError, RowErrors};
 use crate::layout::{Layout, Role, is_among};
 use crate::mapping::Mapping;
-use crate::report::RowNotes;
+use crate::report::{Report, RowNotes};
 use crate::table::{Limits, Row};
 use crate::{Answer, advise};
 
@@ -31,9 +34,6 @@ const BALANCES: [&str; 9] = [
 ];
 /// The texts of rows that sum up others.
 const SUMS: &str = "turnover total totals subtotal summe apyvarta apgrozījums käive";
-/// Words in the text of a debit that takes a transfer back.
-const REVERSING: &str = "storno stornierung rückbuchung rueckbuchung rücküberweisung rücklastschrift retoure \
-    reversal reversed return returned recall chargeback stornering terugboeking extourne devolución";
 
 /// The field of an invalid cell, and why it is invalid.
 type Fault = (Field, Message);
@@ -54,7 +54,9 @@ pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<St
     let mut reader = RowReader {
         sheet: &sheet,
         format: &format,
-        statement: Statement::default(),
+        pending: 0,
+        unread_debits: 0,
+        accounts: BTreeMap::new(),
         marks_credits,
         last: None,
     };
@@ -66,7 +68,7 @@ pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<St
             notes.add(note, line);
         } else if sections.range(..row.line()).next_back().is_some_and(|(_, is_pending)| *is_pending) {
             notes.add("rows under a heading for pending transactions are left out", line);
-            reader.statement.pending += 1;
+            reader.pending += 1;
         } else if let Err((field, cause)) = reader.add(row) {
             errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), cause);
         }
@@ -74,7 +76,7 @@ pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<St
     errors.check()?;
     let mut report = sheet.report();
     report.notes.extend(notes.texts().chain(format.note(&sheet)));
-    Ok(Statement { report, ..reader.statement })
+    Ok(reader.finish(report)?)
 }
 
 /// The lines of the headings below the header, and whether each heads pending transactions.
@@ -117,7 +119,10 @@ fn reason_to_omit<'a>(sheet: &Sheet<'a>, row: Row<'a>) -> Option<&'static str> {
 struct RowReader<'a, 'b> {
     sheet: &'b Sheet<'a>,
     format: &'b Format,
-    statement: Statement,
+    pending: usize,
+    unread_debits: usize,
+    /// The booked rows of each account and currency.
+    accounts: BTreeMap<(String, String), Vec<(Step, BankCredit)>>,
     marks_credits: bool,
     /// The amount and the balance of the preceding row.
     last: Option<(Money, Money)>,
@@ -133,7 +138,7 @@ impl<'a> RowReader<'a, '_> {
         let status = sheet.cell(row, Field::Status);
         let is_booked = if status.is_empty() { Some(true) } else { STATUSES.read(sheet.mapping, status) };
         if is_booked == Some(false) {
-            self.statement.pending += 1;
+            self.pending += 1;
             return Ok(());
         }
         let currency = format.currency(sheet.cell(row, Field::Currency)).map_err(fault(Field::Currency));
@@ -141,24 +146,41 @@ impl<'a> RowReader<'a, '_> {
         self.check_balance(row, amount)?;
         if amount > Money(0) {
             is_booked.ok_or_else(|| (Field::Status, STATUSES.question(status)))?;
-            let credit = self.transaction(row, amount, currency?)?;
-            self.statement.credits.push(credit);
-        } else if amount < Money(0) {
-            self.statement.debits += 1;
-            // A debit only helps to spot a returned transfer, so its faults refuse no file.
-            let debit = currency.and_then(|currency| self.transaction(row, amount.negated(), currency));
-            let reverses = |one: &BankCredit| {
-                one.text.split(|c: char| !c.is_alphabetic()).any(|word| is_among(REVERSING, word))
-            };
-            match debit.as_ref().is_ok_and(reverses) {
-                true => self.statement.reversals.extend(debit),
-                false => self.statement.outgoing.extend(debit),
+        }
+        match currency.and_then(|currency| self.transaction(row, amount, currency)) {
+            Ok((step, one)) => {
+                self.accounts
+                    .entry((one.account.clone(), one.currency.clone()))
+                    .or_default()
+                    .push((step, one));
             }
+            Err(fault) if amount > Money(0) => return Err(fault),
+            // No payment is booked from a debit, so its faults refuse no file.
+            Err(_) => self.unread_debits += usize::from(amount < Money(0)),
         }
         Ok(())
     }
 
-    fn transaction(&self, row: Row<'a>, amount: Money, currency: &str) -> Result<BankCredit, Fault> {
+    fn finish(self, report: Report) -> Result<Statement, String> {
+        let RowReader { sheet, pending, unread_debits, accounts, .. } = self;
+        let mut collector = Collector::default();
+        collector.result =
+            Statement { pending, unread_debits, debits: unread_debits, report, ..Statement::default() };
+        let titled = sheet.remarks.iter().find_map(|row| iban_in(&row.text())).unwrap_or_default();
+        for ((account, currency), rows) in accounts {
+            let balances = running::balances(rows.iter().map(|(step, _)| *step).collect());
+            for (step, one) in rows {
+                collector.result.debits += usize::from(step.amount < Money(0));
+                collector
+                    .add(if step.amount < Money(0) { Way::of_debit(&one.text) } else { Way::In }, one)?;
+            }
+            collector
+                .end_period((if account.is_empty() { &titled } else { &account }, &currency), balances)?;
+        }
+        Ok(collector.finish())
+    }
+
+    fn transaction(&self, row: Row<'a>, amount: Money, currency: &str) -> Result<(Step, BankCredit), Fault> {
         let cell = |field: Field| self.sheet.cell(row, field);
         let date_of = |field: Field| self.format.date(cell(field)).map_err(fault(field));
         let value_date = date_of(Field::ValueDate)?;
@@ -173,7 +195,17 @@ impl<'a> RowReader<'a, '_> {
         let texts = texts.into_iter().chain(more.map(|(_, text)| text));
         let text = &texts.map(real_reference).collect::<Vec<_>>().join(" ");
         let (reference, payer, account) = (cell(Field::Id), cell(Field::Payer), cell(Field::Account));
-        Ok(Incoming { date, value_date, amount, currency, reference, payer, text, account }.into_credit())
+        let balance = self.format.amount(cell(Field::Balance), currency).ok();
+        let step = Step {
+            date,
+            amount,
+            balance: balance.filter(|_| cell(Field::Balance).contains(char::is_numeric)),
+        };
+        let amount = amount.max(amount.negated());
+        Ok((
+            step,
+            Incoming { date, value_date, amount, currency, reference, payer, text, account }.into_credit(),
+        ))
     }
 
     /// Negative for an outgoing transaction.

@@ -44,8 +44,13 @@ fn is_table(name: &str) -> bool {
     !name.starts_with("__MACOSX/") && TABLE_SUFFIXES.iter().any(|suffix| lower.ends_with(suffix))
 }
 
-/// The XML files of an archive, by their names, with at most `bytes_max` bytes in all. A workbook has none.
-pub(crate) fn xml_files(bytes: &[u8], bytes_max: usize) -> Result<Vec<(String, Vec<u8>)>, Message> {
+/// The files of an archive with the first of these endings that occurs, by their names, with at most `bytes_max` bytes
+/// in all. A workbook has none.
+pub(crate) fn files_ending_in(
+    endings: &[&str],
+    bytes: &[u8],
+    bytes_max: usize,
+) -> Result<Vec<(String, Vec<u8>)>, Message> {
     if !is_zip(bytes) || is_workbook(bytes)? {
         return Ok(Vec::new());
     }
@@ -55,8 +60,12 @@ pub(crate) fn xml_files(bytes: &[u8], bytes_max: usize) -> Result<Vec<(String, V
     let all = names(&archive);
     // OpenDocument files are archives of XML too.
     let is_document = all.iter().any(|name| name == "mimetype");
+    let has = |name: &str, ending: &str| {
+        !name.starts_with("__MACOSX/") && name.to_ascii_lowercase().ends_with(ending)
+    };
+    let ending = endings.iter().find(|ending| all.iter().any(|name| has(name, ending)));
     for (at, name) in all.into_iter().enumerate() {
-        if !is_document && !name.starts_with("__MACOSX/") && name.to_ascii_lowercase().ends_with(".xml") {
+        if !is_document && ending.is_some_and(|ending| has(&name, ending)) {
             let mut unpacked = Vec::new();
             reader.unpack(&mut archive, at, bytes_max, &mut unpacked)?;
             files.push((name, unpacked));

@@ -137,7 +137,7 @@ fn plan(
     statement: bank::Statement,
     now: ClusterTime,
 ) -> (BankImportView, Vec<NewTransfer>) {
-    let bank::Statement { credits, debits, reversals, outgoing, pending, report } = statement;
+    let bank::Statement { credits, debits, reversals, outgoing, pending, report, .. } = statement;
     let ((first, last), mut notes) = (importable_dates(now), Message::texts(&report.notes));
     let (credits, outside): (Vec<BankCredit>, Vec<BankCredit>) =
         credits.into_iter().partition(|one| (&first..=&last).contains(&&one.date));
