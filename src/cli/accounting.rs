@@ -63,6 +63,9 @@ pub(crate) enum AccountingCommand {
         /// Add the revenue of interstate, intrastate and international calls
         #[arg(long)]
         jurisdictions: bool,
+        /// Split each row by the buyer's country
+        #[arg(long)]
+        by_country: bool,
         #[command(flatten)]
         books: BooksArgs,
     },

@@ -44,6 +44,7 @@ const TAX: Fields = &[
     "monthly",
     "lines",
     "amount",
+    "country",
 ];
 const CLOSING: Fields = &["issuer", "reseller", "until"];
 const UNASSIGNED: Fields =
@@ -77,11 +78,11 @@ pub(super) fn run(command: AccountingCommand) -> anyhow::Result<()> {
         AccountingCommand::Receivables { end, books } => {
             books.list("/v1/reports/receivables", end.query(), RECEIVABLE)
         }
-        AccountingCommand::Tax { period, jurisdictions, books } => books.list(
-            "/v1/reports/tax",
-            [period.query(), flag("jurisdictions", jurisdictions)].concat(),
-            TAX,
-        ),
+        AccountingCommand::Tax { period, jurisdictions, by_country, books } => {
+            let mut query = [period.query(), flag("jurisdictions", jurisdictions)].concat();
+            query.push(("by", by_country.then(|| "country".to_owned())));
+            books.list("/v1/reports/tax", query, TAX)
+        }
     }
 }
 

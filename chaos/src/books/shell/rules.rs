@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tandem_billing::accounting::journal::Books;
 use tandem_billing::accounting::ledger::Ledger;
 use tandem_billing::accounting::period::{Cut, Period};
-use tandem_billing::accounting::reports::{Aged, taxes};
+use tandem_billing::accounting::reports::{Aged, TaxDetail, taxes};
 use tandem_billing::accounting::transaction::{Subject, Transaction};
 use tandem_state::billing::legacy::predates_books;
 use tandem_state::billing::money::Money;
@@ -205,7 +205,9 @@ impl Shell {
         let documents = state.all_of::<Invoice>(TenantId::PROVIDER);
         let own =
             documents.filter(|one| period.has_document(one) && one.issuer == issuer && !issuer.is_empty());
-        lines.extend(taxes(own, true).into_iter().map(|row| format!("{row:?}")));
+        lines.extend(
+            taxes(own, TaxDetail { calls: true, countries: true }).into_iter().map(|row| format!("{row:?}")),
+        );
         lines
     }
 

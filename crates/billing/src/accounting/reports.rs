@@ -41,6 +41,8 @@ pub enum Levy<'a> {
 pub struct TaxKey<'a> {
     pub issuer: &'a str,
     pub currency: &'a str,
+    /// The buyer's country. It is empty if the rows are not split by it, or if the documents state none.
+    pub country: &'a str,
     pub levy: Levy<'a>,
     /// Set for the documents that also state their tax in the issuer's currency.
     pub issuer_currency: Option<&'a str>,
@@ -99,20 +101,35 @@ fn rows_of(invoice: &Invoice, has_calls: bool) -> Vec<(Levy<'_>, TaxTotals)> {
     rows
 }
 
-/// Sums the taxes and surcharges as the invoices and credit notes state them, and with `has_calls` the revenue of each
-/// kind of calls.
+/// The optional details of a tax report.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct TaxDetail {
+    /// Adds the revenue of each kind of calls.
+    pub calls: bool,
+    /// Splits each row by the buyer's country.
+    pub countries: bool,
+}
+
+/// Sums the taxes and surcharges as the invoices and credit notes state them.
 pub fn taxes<'a>(
     documents: impl Iterator<Item = &'a Invoice>,
-    has_calls: bool,
+    detail: TaxDetail,
 ) -> BTreeMap<TaxKey<'a>, TaxTotals> {
     let mut rows = BTreeMap::<TaxKey<'a>, TaxTotals>::new();
     for invoice in documents {
         let issuer_currency = invoice.issuer_tax.as_ref().map(|stated| stated.currency.as_str());
         let mut earlier = Money(0);
-        for (levy, own) in rows_of(invoice, has_calls) {
+        let country = invoice.buyer.as_ref().filter(|_| detail.countries).map_or("", |one| &one.country);
+        for (levy, own) in rows_of(invoice, detail.calls) {
             let (issuer_net, issuer_tax) = in_issuer_currency(invoice, own.net, (earlier, own.tax));
             earlier = earlier.plus(own.tax);
-            let key = TaxKey { issuer: &invoice.issuer, currency: &invoice.currency, levy, issuer_currency };
+            let key = TaxKey {
+                issuer: &invoice.issuer,
+                currency: &invoice.currency,
+                country,
+                levy,
+                issuer_currency,
+            };
             let row = rows.entry(key).or_default();
             *row = TaxTotals {
                 documents: row.documents + 1,

@@ -359,9 +359,22 @@ fn a_credit_note_reduces_its_rate_and_a_document_with_unknown_taxes_has_its_own_
     let older = Invoice { total: money("3"), ..Invoice::default() };
     let documents =
         [document("20", "100", "20"), document("5", "10", "0.5"), document("20", "-10", "-2"), older];
-    let rows: Vec<String> = taxes(documents.iter(), false)
+    let rows: Vec<String> = taxes(documents.iter(), Default::default())
         .values()
         .map(|row| format!("{} {} {}", row.documents, row.net, row.tax))
         .collect();
     assert_eq!(rows, ["1 3.00 0.00", "1 10.00 0.50", "2 90.00 18.00"]);
+
+    let sold =
+        [("NL", "100", "21"), ("ES", "200", "42"), ("NL", "-10", "-2.1")].map(|(country, net, tax)| {
+            let buyer =
+                tandem_state::billing::InvoiceBuyer { country: country.into(), vat_id: String::new() };
+            Invoice { buyer: Some(buyer), ..document("21", net, tax) }
+        });
+    let sums = |countries| -> Vec<String> {
+        let rows = taxes(sold.iter(), super::reports::TaxDetail { calls: false, countries });
+        rows.iter().map(|(key, row)| format!("{}:{}", key.country, row.tax)).collect()
+    };
+    assert_eq!(sums(false), [":60.90"]);
+    assert_eq!(sums(true), ["ES:42.00", "NL:18.90"]);
 }

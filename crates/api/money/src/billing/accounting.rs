@@ -24,7 +24,7 @@ use tandem_api_core::workers::blocking;
 use tandem_billing::accounting::creditors::{first_creditor, seller_before, seller_of_invoice};
 use tandem_billing::accounting::ledger::{Ledger, Position};
 use tandem_billing::accounting::period::Cut;
-use tandem_billing::accounting::reports::{Aged, taxes};
+use tandem_billing::accounting::reports::{Aged, TaxDetail, taxes};
 use tandem_billing::accounting::transaction::currency_of;
 use tandem_state::billing::money::Money;
 use tandem_state::config::Invoice;
@@ -144,10 +144,19 @@ pub(crate) async fn receivables(
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct CallsQuery {
+pub(crate) struct TaxQuery {
     /// Adds rows with the revenue of interstate, intrastate, international and other calls.
     #[serde(default)]
     jurisdictions: bool,
+    /// `country` splits each row by the country of the buyer's address on the documents.
+    #[param(inline)]
+    by: Option<TaxSplit>,
+}
+
+#[derive(Debug, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum TaxSplit {
+    Country,
 }
 
 /// Get the tax report
@@ -155,7 +164,7 @@ pub(crate) struct CallsQuery {
 /// Sums the invoices and credit notes that are dated in a period, by issuer and currency, with a row for each tax and
 /// each surcharge by its name, place and rate. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/reports/tax", tag = "money",
-    params(PeriodQuery, ZoneQuery, BooksQuery, CallsQuery, ReadConsistency),
+    params(PeriodQuery, ZoneQuery, BooksQuery, TaxQuery, ReadConsistency),
     responses((status = 200, body = List<TaxReportView>)))]
 pub(crate) async fn tax(
     api: Shared,
@@ -164,7 +173,7 @@ pub(crate) async fn tax(
     Query(period): Query<PeriodQuery>,
     Query(zone): Query<ZoneQuery>,
     Query(books): Query<BooksQuery>,
-    Query(calls): Query<CallsQuery>,
+    Query(query): Query<TaxQuery>,
 ) -> Listed {
     let (period, scope) = (period.period(zone.zone()?)?, books.scope(&session)?);
     let invoices = api.cluster.invoices();
@@ -176,7 +185,8 @@ pub(crate) async fn tax(
             sealed.extend(own.into_iter().map(|one| one.invoice));
         }
         let all = view.all_of::<Invoice>(TenantId::PROVIDER).chain(&sealed);
-        let rows = taxes(all.filter(|one| is_in_scope(one) && period.has_document(one)), calls.jurisdictions);
+        let detail = TaxDetail { calls: query.jurisdictions, countries: query.by.is_some() };
+        let rows = taxes(all.filter(|one| is_in_scope(one) && period.has_document(one)), detail);
         Ok::<_, Problem>(rows.into_iter().map(TaxReportView::of).collect::<Vec<_>>())
     };
     list.whole(blocking(sum).await??).await

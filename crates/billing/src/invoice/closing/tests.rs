@@ -580,7 +580,7 @@ fn an_invoice_in_a_foreign_currency_waits_for_the_rate_of_its_tax() {
     provider.bill();
     let converted = json!(provider.issued[0].statement.converted_tax);
     assert_eq!(converted, json!({"currency": "EUR", "tax": "1.80", "rate": "0.90"}));
-    let row = taxes([provider.invoice(0)].into_iter(), false).into_values().next().unwrap();
+    let row = taxes([provider.invoice(0)].into_iter(), Default::default()).into_values().next().unwrap();
     assert_eq!([row.issuer_net, row.issuer_tax], ["9", "1.80"].map(money));
 }
 

@@ -279,6 +279,8 @@ pub struct TaxReportView {
     name: Option<String>,
     /// Place. The authority that gets the tax or surcharge, if the settings name one. Example: `"US-TX"`.
     place: Option<String>,
+    /// Country. With `by=country`, that of the buyers, if their documents state one. Example: `"NL"`.
+    country: Option<String>,
     /// Monthly amount. For a surcharge, the amount for one line. Example: `"1.50"`.
     monthly: Option<String>,
     /// Lines. For a surcharge, the number of lines. A part of a month counts pro rata. Example: `"120.00"`.
@@ -325,6 +327,7 @@ impl TaxReportView {
             kind,
             name,
             place: non_empty(place),
+            country: non_empty(key.country),
             monthly: monthly.map(|amount| amount.to_string()),
             lines: monthly.map(|_| totals.lines.to_string()),
             amount: totals.owed.in_currency(key.currency),

@@ -168,7 +168,8 @@ fn each_levy_has_its_row_and_its_account() {
                 other => format!("{other:?}: {}", sums.net),
             }
         };
-    let rows: Vec<String> = taxes([provider.invoice(0)].into_iter(), true).iter().map(row).collect();
+    let detail = crate::accounting::reports::TaxDetail { calls: true, countries: false };
+    let rows: Vec<String> = taxes([provider.invoice(0)].into_iter(), detail).iter().map(row).collect();
     let expected = [
         "Sales US-TX: 1.50 of 30.00",
         "USF : 3.00 of 10.00",
