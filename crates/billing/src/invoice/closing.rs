@@ -113,7 +113,11 @@ impl Closing {
         let term_days = billing.recipient(state, tenant).map_or(0, |settings| settings.payment_term_days());
         let due = state.time.plus_ms(u64::from(term_days) * DAY_MS);
         let creditor = billing.creditor_of(state, tenant, &treatment.issuer);
-        statement.set_terms(date_at(state, tenant, &creditor, due).to_string(), debt);
+        let day = |time: ClusterTime| date_at(state, tenant, &creditor, time).to_string();
+        statement.set_terms(day(due), debt);
+        statement.keep_earlier_terms(
+            billing.receivables_of(tenant).map(|(_, one)| (day(one.due), one.open)).collect(),
+        );
         let number = numbering.take(state, &treatment.issuer);
         Ok(Closing { bill, invoice: Some(Draft { number, statement, due }) })
     }

@@ -174,6 +174,8 @@ impl Statement {
             due: None,
             prepaid: Amount::rounded(Money(0), self.total.places()),
             brought_forward: None,
+            overdue: None,
+            due_earlier: Default::default(),
             ..self
         };
         note.sum_lines();

@@ -1,5 +1,7 @@
 //! The content of invoices and credit notes, with amounts in the currency's minor unit.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::InvoiceBuyer;
 use tandem_state::billing::currency::decimals;
@@ -74,6 +76,12 @@ pub struct Statement {
     /// The earlier debt on the date of issue. It is not a part of `total` or `amount_due`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub brought_forward: Option<Amount>,
+    /// The part of `brought_forward` that is overdue on the date of issue.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub overdue: Option<Amount>,
+    /// The other parts of `brought_forward` that are due before `due`, by their due dates.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub due_earlier: BTreeMap<String, Amount>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub converted_tax: Option<ConvertedTax>,
     /// The language of the lines and of the PDF. `None` for English.
@@ -174,6 +182,8 @@ impl Statement {
             issuer_name: String::new(),
             taxes: Vec::new(),
             brought_forward: None,
+            overdue: None,
+            due_earlier: BTreeMap::new(),
             converted_tax: None,
             language: None,
         }
@@ -240,6 +250,55 @@ impl Statement {
             (debt > total.max(Money(0))).then(|| Amount::rounded(debt.minus(total), places));
     }
 
+    /// Notes the earlier invoices whose own due dates come first, since dunning keeps to those. `unpaid` has the due date
+    /// and the open amount of each. A credit pays the oldest first, so the balance brought forward is the newest.
+    pub(super) fn keep_earlier_terms(&mut self, mut unpaid: Vec<(String, Money)>) {
+        let places = self.total.places();
+        let mut rest = self.brought_forward.map_or(Money(0), Amount::value);
+        unpaid.sort();
+        for (due, open) in unpaid.into_iter().rev() {
+            let part = Amount::rounded(open.min(rest), places);
+            rest = rest.minus(part.value());
+            if part.value() <= Money(0) || Some(&due) >= self.due.as_ref() {
+                continue;
+            }
+            if due < self.issued {
+                self.overdue = Some(self.overdue.map_or(part, |sum| sum.plus(part)));
+            } else {
+                self.due_earlier.entry(due).and_modify(|sum| *sum = sum.plus(part)).or_insert(part);
+            }
+        }
+    }
+
+    /// Asks for each part of the balance due by its own date.
+    fn payment_request(&self, due: &str) -> String {
+        let t = self.locale();
+        let money = |amount: Amount| t.money(&self.currency, &amount);
+        let sooner = || self.overdue.iter().chain(self.due_earlier.values());
+        let without_sooner = |all: Amount| {
+            Some(sooner().fold(all, |rest, part| rest.minus(*part))).filter(|rest| rest.value() > Money(0))
+        };
+        let request = without_sooner(self.balance_due()).map(|amount| {
+            t.tr_with("Please pay {amount} by {day}.", &[("amount", &money(amount)), ("day", &t.day(due))])
+        });
+        let included = self.brought_forward.and_then(without_sooner).map(|amount| {
+            t.tr_with("That includes {amount} brought forward.", &[("amount", &money(amount))])
+        });
+        let overdue = self.overdue.map(|amount| {
+            t.tr_with(
+                "{amount} from earlier invoices is overdue. Please pay that at once.",
+                &[("amount", &money(amount))],
+            )
+        });
+        let earlier = self.due_earlier.iter().map(|(day, amount)| {
+            t.tr_with(
+                "{amount} from earlier invoices remains due by {day}.",
+                &[("amount", &money(*amount)), ("day", &t.day(day))],
+            )
+        });
+        request.into_iter().chain(included).chain(overdue).chain(earlier).collect::<Vec<_>>().join(" ")
+    }
+
     /// The amount due together with the balance brought forward.
     pub fn balance_due(&self) -> Amount {
         self.brought_forward.map_or(self.amount_due, |earlier| self.amount_due.plus(earlier))
@@ -289,12 +348,7 @@ impl Statement {
             Some(_) if amount.value() == Money(0) => {
                 t.tr("This invoice has been paid from your account's balance. Nothing is due.").to_owned()
             }
-            Some(due) => {
-                let request =
-                    t.tr_with("Please pay {amount} by {day}.", &[("amount", &money(amount)), ("day", &t.day(due))]);
-                let Some(earlier) = self.brought_forward.map(money) else { return request };
-                request + " " + &t.tr_with("That includes {amount} brought forward.", &[("amount", &earlier)])
-            }
+            Some(due) => self.payment_request(due),
             None => t
                 .tr("This preview is not an invoice. It has the calls and one-time fees so far, and the monthly fees \
                      up to the end of the month.")

@@ -465,9 +465,33 @@ fn an_opening_debt_is_brought_forward_once_and_is_due_with_the_invoice() {
     provider.bill_at("04-01T00");
     assert_eq!(provider.totals(), ["0.00", "50.00"]);
     let terms = provider.issued[1].statement.payment_terms();
-    assert_eq!(terms, "Please pay USD 150.00 by 2027-04-15. That includes USD 100.00 brought forward.");
+    assert_eq!(
+        terms,
+        "Please pay USD 50.00 by 2027-04-15. USD 100.00 from earlier invoices is overdue. Please pay that at once."
+    );
+    let first = provider.issued[0].statement.payment_terms();
+    assert_eq!(first, "Please pay USD 100.00 by 2027-02-15. That includes USD 100.00 brought forward.");
     let open: Vec<Money> = provider.state.billing.receivables_of(ACME).map(|(_, one)| one.open).collect();
     assert_eq!(open, ["100", "50"].map(money));
+}
+
+#[test]
+fn an_invoice_does_not_extend_the_due_date_of_an_earlier_one() {
+    let mut provider = Provider::open(5, json!({"invoices": {"issuer": "us", "due_days": 45}}));
+    for (amount, time) in [("10", "02-01T00"), ("20", "03-01T00"), ("40", "04-01T00")] {
+        provider.charge(amount, ChargeKind::OneTime);
+        provider.bill_at(time);
+    }
+    let terms: Vec<String> = provider.issued.iter().map(|one| one.statement.payment_terms()).collect();
+    assert_eq!(
+        terms,
+        [
+            "Please pay USD 10.00 by 2027-03-18.",
+            "Please pay USD 20.00 by 2027-04-15. USD 10.00 from earlier invoices remains due by 2027-03-18.",
+            "Please pay USD 40.00 by 2027-05-16. USD 10.00 from earlier invoices is overdue. Please pay that at \
+             once. USD 20.00 from earlier invoices remains due by 2027-04-15."
+        ]
+    );
 }
 
 #[test]
