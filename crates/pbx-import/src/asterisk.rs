@@ -47,7 +47,9 @@ pub(crate) fn read(tree: &Tree, report: &Report) -> Result<Reading> {
     dialplan.forget_variables_of([&endpoints, &wizards, &friends, &users].into_iter().flatten());
     pjsip::read(&endpoints, &wizards, &mut peers, &mut pbx, report);
     sip::read(&friends, &users, &mut peers, &mut pbx, report);
-    let mut mailboxes = voicemail::mailboxes(&load("voicemail.conf")?, pbx.item, report);
+    let voicemail_conf = load("voicemail.conf")?;
+    let mut mailboxes = voicemail::mailboxes(&voicemail_conf, pbx.item, report);
+    dialplan.lost_mailboxes = voicemail::lost(&voicemail_conf, &mailboxes);
     users::add_mailboxes(&users, &mut mailboxes, report);
     pbx.mailboxes = voicemail::with_spool(tree, mailboxes, report)?;
     pbx.routes.extend(rooms::meetme(&load("meetme.conf")?, has_dialplan, pbx.item, report));

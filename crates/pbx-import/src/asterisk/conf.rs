@@ -21,6 +21,7 @@ const LINES_MAX: usize = 4_000_000;
 pub(crate) struct Entry {
     /// In lower case.
     pub(crate) key: String,
+    pub(crate) written_key: String,
     pub(crate) value: String,
     /// The file and the line.
     pub(crate) place: String,
@@ -41,8 +42,9 @@ impl Section {
     }
 
     pub(crate) fn push(&mut self, key: &str, value: &str, place: &str) {
-        let (key, value) = (key.trim().to_ascii_lowercase(), value.trim().to_owned());
-        self.entries.push(Rc::new(Entry { key, value, place: place.to_owned() }));
+        let (written_key, value) = (key.trim().to_owned(), value.trim().to_owned());
+        let key = written_key.to_ascii_lowercase();
+        self.entries.push(Rc::new(Entry { key, written_key, value, place: place.to_owned() }));
     }
 
     pub(crate) fn entries(&self) -> impl DoubleEndedIterator<Item = &Entry> {

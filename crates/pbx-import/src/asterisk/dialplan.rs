@@ -77,6 +77,10 @@ pub(super) struct Dialplan {
     contexts: BTreeMap<String, Context>,
     /// By their lower-case name. Those that a step changes are left out.
     globals: BTreeMap<String, String>,
+    /// The names that `[globals]` and `Set` give a value, as they are written, by their lower-case form.
+    spellings: BTreeMap<String, BTreeSet<String>>,
+    /// The number and the context of each mailbox that is left out, as one in another context has its number.
+    pub(super) lost_mailboxes: BTreeSet<(String, String)>,
     /// `autofallthrough=no`: after its last step, an `exten` waits for digits.
     waits_at_end: bool,
     /// The context in which the users of `users.conf` get their extens.
@@ -98,6 +102,19 @@ impl Dialplan {
     pub(super) fn read(sections: &[Section], system: Item, report: &Report) -> Dialplan {
         let mut dialplan = Dialplan { users_context: "default".to_owned(), ..Dialplan::default() };
         let is = |section: &Section, name: &str| section.name.eq_ignore_ascii_case(name);
+        for section in sections {
+            for entry in section.entries() {
+                let is_global = is(section, "globals");
+                let name = if is_global {
+                    Some(entry.written_key.as_str())
+                } else {
+                    variables::set_by(&entry.value)
+                };
+                if let Some(name) = name {
+                    dialplan.spellings.entry(name.to_ascii_lowercase()).or_default().insert(name.to_owned());
+                }
+            }
+        }
         for section in sections.iter().filter(|one| is(one, "globals") || is(one, "general")) {
             report.describe(section.item, "dialplan", "");
             report.part_of(section.item, system);
@@ -132,7 +149,7 @@ impl Dialplan {
     pub(super) fn add(&mut self, section: &Section, report: &Report) {
         let mut context = self.contexts.remove(&section.name).unwrap_or_default();
         let (mut name, mut priority) = (String::new(), 0);
-        for Entry { key, value, place } in section.entries() {
+        for Entry { key, value, place, .. } in section.entries() {
             let reject = |why: &str| report.reject(report.add("dialplan", format!("{key} ({place})")), why);
             let line = match (key.as_str(), value.split_once(',')) {
                 ("exten", Some((written, line))) => {

@@ -45,6 +45,15 @@ pub(crate) fn mailboxes(sections: &[Section], system: Item, report: &Report) -> 
     mailboxes
 }
 
+/// The number and the context of each mailbox of the file that is not among those that are `taken`.
+pub(crate) fn lost(sections: &[Section], taken: &[InContext]) -> BTreeSet<(String, String)> {
+    let contexts: BTreeMap<&String, &String> =
+        taken.iter().map(|(context, one)| (&one.number, context)).collect();
+    let all = sections.iter().flat_map(|section| section.entries().map(|entry| (&entry.key, &section.name)));
+    let lost = all.filter(|(number, context)| contexts.get(number).is_some_and(|own| own != context));
+    lost.map(|(number, context)| (number.clone(), context.clone())).collect()
+}
+
 /// A `-` before a PIN only keeps the user from changing it.
 pub(crate) fn mailbox(item: Item, number: &str, pin: &str, emails: &str) -> Mailbox {
     let emails =

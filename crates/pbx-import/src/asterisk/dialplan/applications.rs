@@ -11,6 +11,8 @@ use crate::asterisk::peers::caller_id;
 
 /// Asterisk's default for `TIMEOUT(response)`.
 const RESPONSE_SECONDS: u32 = 10;
+/// Dialplans pause this long after `Answer`, so that the audio is through.
+const USUAL_PAUSE_SECONDS: u32 = 2;
 /// The applications that change nothing about where a call goes or what is kept of it.
 const WITHOUT_EFFECT: &str = "noop verbose log answer ringing progress proceeding wait dumpchan";
 /// The applications that do something beside the call, which goes on.
@@ -55,6 +57,13 @@ impl Tracer<'_> {
             "return" | "macroexit" => {
                 call.variables.remove("gosub_retval");
                 call.at = call.pop().ok_or("is outside a subroutine")?;
+                return Ok(None);
+            }
+            "wait" => {
+                let pause = call.expand(written, self.dialplan).and_then(|text| seconds(&text));
+                if !pause.is_ok_and(|seconds| seconds <= Some(USUAL_PAUSE_SECONDS)) {
+                    self.note(step, "The pause");
+                }
                 return Ok(None);
             }
             _ if is_listed(WITHOUT_EFFECT, &name) => return Ok(None),
@@ -187,7 +196,15 @@ impl Tracer<'_> {
         let arguments = variables::split(text);
         let argument = |nth: usize| arguments.get(nth).copied().unwrap_or_default();
         let ([first, _], step) = (fields(argument(0), '&'), step.clone());
-        let [mailbox] = fields(first.trim_start_matches(['u', 'b', 's']), '@');
+        let [mailbox, context] = fields(first, '@');
+        // Before version 1.4, the options stood before the number.
+        let number = mailbox.trim_start_matches(['u', 'b', 's']);
+        let mailbox =
+            if number.starts_with(|one: char| one.is_ascii_alphabetic()) { mailbox } else { number };
+        let own = (mailbox.to_owned(), if context.is_empty() { "default" } else { context }.to_owned());
+        if name.starts_with("voicemail") && self.dialplan.lost_mailboxes.contains(&own) {
+            return Err("names a mailbox whose number another voicemail context has too".to_owned());
+        }
         if !is_fixed(text) && (name, mailbox) != ("voicemailmain", CALLER) {
             return Err("has arguments that depend on the call".to_owned());
         }

@@ -5,7 +5,8 @@ use crate::folder::Outcome::{Approximated, Exact, NotTaken};
 use crate::{Conversion, System, testing};
 
 const TRUNKS: &str = "[telco]\ntype=peer\nhost=192.0.2.1\ncontext=in\n";
-const MAILBOXES: &str = "[default]\n201 => 2580,Ann\n202 => 2580,Bob\n290 => 2580,Office\n";
+const MAILBOXES: &str =
+    "[default]\n201 => 2580,Ann\n202 => 2580,Bob\n290 => 2580,Office\n[branch]\n290 => 1470,Cleo\n";
 const AUDIO: &str = "Any bytes are audio in a file that has no header, as this one.";
 
 /// Each phone is its name, and further settings after a space. Its context is `staff` unless they say otherwise.
@@ -277,4 +278,24 @@ fn a_queue_that_refuses_callers_without_agents_is_not_exact() {
     let queues = "[support]\njoinempty=strict\n";
     let all = testing::convert(System::Asterisk, &[("sip.conf", TRUNKS), ("queues.conf", queues)]);
     assert_report(&all, &[("[support]", Approximated, "joinempty")]);
+}
+
+#[test]
+fn a_step_of_which_a_part_is_dropped_is_not_exact() {
+    for (steps, result, note) in [
+        ("Wait(2)\nsame => n,Dial(SIP/201&SIP/202)", Exact, ""),
+        ("Wait(15)\nsame => n,Dial(SIP/201&SIP/202)", Approximated, "The pause"),
+        ("Wait(${DELAY})\nsame => n,Dial(SIP/201&SIP/202)", Approximated, "The pause"),
+        ("Dial(SIP/201&SIP/202,9)\nsame => n,VoiceMail(u290@default)", Exact, ""),
+        ("VoiceMail(290@branch,u)", NotTaken, "another voicemail context"),
+        ("VoiceMailMain(290@branch)", NotTaken, "another voicemail context"),
+        ("Dial(${Desk})", NotTaken, "only in case"),
+        ("Dial(${sales})", NotTaken, "only in case"),
+        ("Set(to=SIP/201)\nsame => n,Set(TO=SIP/202)\nsame => n,Dial(${to})", NotTaken, "only in case"),
+        ("Dial(${SALES})", Exact, ""),
+    ] {
+        let globals = "[globals]\nDesk=SIP/201\nDESK=SIP/202\nSALES=SIP/201&SIP/202";
+        let all = office(&["201", "202"], &format!("{globals}\n[staff]\nexten => 600,1,{steps}"));
+        assert_report(&all, &[("600@staff", result, note)]);
+    }
 }

@@ -44,6 +44,13 @@ pub(super) fn with_globals(text: &str, dialplan: &Dialplan) -> Option<String> {
     Variables { dialplan, own: &BTreeMap::new(), context: "", exten: None }.expand(text).ok()
 }
 
+/// The variable to which a line of the dialplan gives a value by `Set`.
+pub(super) fn set_by(line: &str) -> Option<&str> {
+    let start = line.to_ascii_lowercase().find("set(")? + "set(".len();
+    let name = line.get(start..)?.split_once('=')?.0.trim().trim_start_matches('_');
+    name.chars().all(|one| one.is_ascii_alphanumeric() || "_-".contains(one)).then_some(name)
+}
+
 pub(super) struct Variables<'a> {
     pub(super) dialplan: &'a Dialplan,
     /// The channel's variables, by their lower-case name.
@@ -96,6 +103,11 @@ impl Variables<'_> {
 
     fn value(&self, name: &str, depth: usize) -> Known {
         let key = name.to_ascii_lowercase().replace("(number)", "(num)");
+        // Since version 12, names that differ in case are different variables. The files do not state the version.
+        let spellings = self.dialplan.spellings.get(&key);
+        if let Some(other) = spellings.and_then(|all| all.iter().find(|one| *one != name)) {
+            return Err(format!("needs a variable that differs from `{other}` only in case"));
+        }
         if let Some(own) = self.own.get(&key) {
             return own.clone();
         }
