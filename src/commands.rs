@@ -305,6 +305,15 @@ fn run_account(command: AccountCommand) -> anyhow::Result<()> {
                 account::post(client, &tenant, ("write-offs", "booked the write-off"), &body, remote.format())
             });
         }
+        AccountCommand::Reverse { tenant, entry, reason, remote } => {
+            let (path, body) = (
+                format!("ledger/{}/reverse", crate::client::segment(&entry)),
+                serde_json::json!({"reason": reason}),
+            );
+            return with_client(&remote, |client| {
+                account::post(client, &tenant, (&path, "booked the reversal"), &body, remote.format())
+            });
+        }
         AccountCommand::Rerate { tenant, since, until, reason, dry_run, current_prices, remote } => {
             let since = cdrs::parse_time(Some(&since), "--since")?;
             let until = cdrs::parse_time(until.as_deref(), "--until")?;

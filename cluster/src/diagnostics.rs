@@ -1,5 +1,6 @@
 //! Reports for operators: cluster status, state hashes, `doctor` and ledger reconciliation.
 
+mod bank;
 pub(crate) mod doctor;
 mod object_stores;
 mod older_invoices;

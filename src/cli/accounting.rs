@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use tandem_state::billing::money::Money;
 
 use super::Remote;
 
@@ -17,6 +18,9 @@ pub(crate) enum AccountingCommand {
         /// The first date that stays open
         #[arg(long, value_name = "DATE")]
         until: String,
+        /// List what is unsettled, and close nothing
+        #[arg(long)]
+        dry_run: bool,
         #[command(flatten)]
         remote: Remote,
     },
@@ -38,6 +42,28 @@ pub(crate) enum AccountingCommand {
         summary: bool,
         #[command(flatten)]
         books: BooksArgs,
+    },
+    /// List the bank accounts, with their balances in the books and on their statements
+    #[command(after_help = "Example:\n  tandem accounting banks")]
+    Banks(Remote),
+    /// Enter a bank account's balance that no imported file has, or correct or remove a wrong one
+    #[command(after_help = "Example:\n  tandem accounting bank-balance main 2027-01-31 1520.00")]
+    BankBalance {
+        /// The account's name, from `tandem accounting banks`
+        account: String,
+        /// The day at whose end the bank had this balance
+        date: String,
+        /// The balance. It is negative for an overdraft
+        #[arg(allow_negative_numbers = true, required_unless_present = "remove")]
+        balance: Option<Money>,
+        /// Remove the day's balance
+        #[arg(long, conflicts_with = "balance")]
+        remove: bool,
+        /// The currency, if the account has several
+        #[arg(long, value_name = "CODE")]
+        currency: Option<String>,
+        #[command(flatten)]
+        remote: Remote,
     },
     /// List the balances at a closing date
     #[command(after_help = "Example:\n  tandem accounting balances --until 2027-02-01")]
@@ -113,7 +139,25 @@ pub(crate) enum BankCommand {
     Import(StatementArgs),
     /// List the imported transfers that wait to be assigned
     #[command(after_help = "Example:\n  tandem payments unassigned")]
-    Unassigned(Remote),
+    Unassigned {
+        /// List the outgoing lines that may be refunds or returns
+        #[arg(long)]
+        outgoing: bool,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// List the lines of the imported statements, newest first
+    #[command(after_help = "Example:\n  tandem payments lines --outgoing")]
+    Lines {
+        /// List the outgoing lines, in place of the incoming ones
+        #[arg(long)]
+        outgoing: bool,
+        /// The most lines to list
+        #[arg(long, value_name = "N", default_value_t = 100)]
+        limit: usize,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Book an imported transfer for a tenant
     #[command(after_help = "Example:\n  tandem payments assign 2027-01-15-3 acme --invoice 17")]
     Assign {
@@ -124,6 +168,34 @@ pub(crate) enum BankCommand {
         /// The invoice that is paid first. Otherwise the oldest unpaid invoice is
         #[arg(long, value_name = "NUMBER")]
         invoice: Option<String>,
+        /// Book a new payment, although one like it was entered by hand
+        #[arg(long)]
+        new_payment: bool,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Undo an assignment or a classification. The bank's account does not change
+    #[command(after_help = "Example:\n  tandem payments unassign 2027-01-15-3")]
+    Unassign {
+        /// The line's ID, from `tandem payments lines`
+        id: String,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Say what a line is that becomes no payment
+    #[command(after_help = "Example:\n  tandem payments classify 2027-01-15-3 payout --fee 1.20")]
+    Classify {
+        /// The line's ID, from `tandem payments lines`
+        id: String,
+        /// A gateway's payout, a bank's fee, money that was entered by hand, a duplicate line, or other business
+        #[arg(value_parser = ["payout", "fee", "entered", "duplicate", "other"])]
+        purpose: String,
+        /// For a payout: the gateway. Default: the one for the line's currency
+        #[arg(long, value_name = "NAME")]
+        gateway: Option<String>,
+        /// For a payout: the fees that the gateway has kept
+        #[arg(long, value_name = "AMOUNT")]
+        fee: Option<Money>,
         #[command(flatten)]
         remote: Remote,
     },
@@ -153,6 +225,9 @@ pub(crate) struct StatementArgs {
     /// The currency of a table that states none
     #[arg(long, value_name = "CODE")]
     pub(crate) currency: Option<String>,
+    /// The bank account, if the file has no account number and you have several in its currency
+    #[arg(long, value_name = "NAME")]
+    pub(crate) account: Option<String>,
     #[command(flatten)]
     pub(crate) remote: Remote,
 }

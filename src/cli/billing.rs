@@ -54,6 +54,19 @@ pub(crate) enum AccountCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Undo a ledger entry that was made by mistake, such as a top-up, a bank transfer, a write-off or a charge
+    #[command(after_help = "Example:\n  tandem account reverse acme 1-42 --reason 'wrong customer'")]
+    Reverse {
+        /// The tenant that owns the account
+        tenant: String,
+        /// The entry's ID, from `tandem account ledger`
+        entry: String,
+        /// The reason, which is stored permanently in the ledger
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Re-rate past calls after a rate deck was corrected, and correct the balance
     #[command(
         after_help = "Example:\n  tandem account rerate acme --since 2026-12-01 --reason 'wrong rate deck' --dry-run"

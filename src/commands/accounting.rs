@@ -49,20 +49,24 @@ const TAX: Fields = &[
 const CLOSING: Fields = &["issuer", "reseller", "until"];
 const UNASSIGNED: Fields =
     &["id", "amount", "currency", "payer", "text", "reason", "suggested_tenant", "similar_to"];
-const TRANSFER: Fields = &["id", "state", "amount", "currency", "payer", "text"];
+const TRANSFER: Fields = &["id", "state", "amount", "currency", "payer", "text", "purpose", "account"];
+const UNSETTLED: Fields = &["kind", "subject", "date", "tenant", "amount", "currency"];
+const BANK: Fields =
+    &["account", "currency", "balance", "suspense", "statement_date", "statement_balance", "difference"];
 const PAYMENT: Fields = &["tenant", "invoice", "amount"];
 
 type Query = Vec<(&'static str, Option<String>)>;
 
 pub(super) fn run(command: AccountingCommand) -> anyhow::Result<()> {
     match command {
-        AccountingCommand::Close { issuer, until, remote } => with_client(&remote, async |client: Client| {
-            let body = json!({"issuer": issuer, "until": until});
-            let closing: Value = client.once()?.post("/v1/closed-periods", &[], &body).await?;
-            let books =
-                issuer.as_ref().map_or("your books".to_owned(), |name| format!("the books of {name}"));
-            show(remote.format(), &closing, |_| format!("{books} are closed before {until}\n"))
-        }),
+        AccountingCommand::Close { issuer, until, dry_run, remote } => {
+            with_client(&remote, |client| close(client, &remote, (issuer, until), dry_run))
+        }
+        AccountingCommand::Banks(remote) => list(&remote, "/v1/bank-balances", &[], usize::MAX, BANK),
+        AccountingCommand::BankBalance { account, date, balance, currency, remote, .. } => {
+            let body = json!({"account": account, "date": date, "balance": balance, "currency": currency});
+            post(&remote, "/v1/bank-balances", &body, BANK)
+        }
         AccountingCommand::Closed(remote) => list(&remote, "/v1/closed-periods", &[], usize::MAX, CLOSING),
         AccountingCommand::Journal { period, layout: None, summary, books } => {
             books.list("/v1/journal", [period.query(), flag("summary", summary)].concat(), JOURNAL)
@@ -84,6 +88,31 @@ pub(super) fn run(command: AccountingCommand) -> anyhow::Result<()> {
             books.list("/v1/reports/tax", query, TAX)
         }
     }
+}
+
+async fn close(
+    client: Client,
+    remote: &Remote,
+    (issuer, until): (Option<String>, String),
+    is_dry_run: bool,
+) -> anyhow::Result<()> {
+    // A node of release 1.0 ignores an unknown parameter, but refuses an unknown field.
+    let body = match is_dry_run {
+        true => json!({"issuer": issuer, "until": until, "dry_run": true}),
+        false => json!({"issuer": issuer, "until": until}),
+    };
+    let closing: Value = client.once()?.post("/v1/closed-periods", &[], &body).await?;
+    let books = issuer.map_or("your books".to_owned(), |name| format!("the books of {name}"));
+    show(remote.format(), &closing, |closing| {
+        let (unsettled, count) = (elements(closing, "unsettled"), closing.get("unsettled_count"));
+        let listed = count.filter(|_| !unsettled.is_empty());
+        let listed = listed.map(|count| format!("Unsettled ({count}):\n{}\n", rows(unsettled, UNSETTLED)));
+        match (listed.unwrap_or_default(), is_dry_run) {
+            (listed, true) if listed.is_empty() => format!("dry run: nothing before {until} is unsettled\n"),
+            (listed, true) => format!("{listed}dry run: {books} stay open\n"),
+            (listed, false) => format!("{listed}{books} are closed before {until}\n"),
+        }
+    })
 }
 
 fn flag(name: &'static str, is_set: bool) -> Query {
@@ -130,25 +159,39 @@ async fn download_journal(client: Client, query: Query) -> anyhow::Result<()> {
 pub(super) fn run_bank(command: BankCommand) -> anyhow::Result<()> {
     match command {
         BankCommand::Import(args) => with_client(&args.remote, |client| import(client, &args)),
-        BankCommand::Unassigned(remote) => list(
-            &remote,
-            "/v1/bank-transfers",
-            &[("unassigned", Some("true".to_owned()))],
-            usize::MAX,
-            UNASSIGNED,
-        ),
-        BankCommand::Assign { id, tenant, invoice, remote } => {
-            act(&remote, &id, "assign", &json!({"parts": [{"tenant": tenant, "invoice": invoice}]}))
+        BankCommand::Unassigned { outgoing, remote } => {
+            let query = [flag("unassigned", true), flag("outgoing", outgoing)].concat();
+            list(&remote, "/v1/bank-transfers", &query, usize::MAX, UNASSIGNED)
+        }
+        BankCommand::Lines { outgoing, limit, remote } => {
+            list(&remote, "/v1/bank-transfers", &flag("outgoing", outgoing), limit, TRANSFER)
+        }
+        BankCommand::Assign { id, tenant, invoice, new_payment, remote } => {
+            let parts = json!([{"tenant": tenant, "invoice": invoice}]);
+            // A node of release 1.0 refuses the field.
+            let body = if new_payment {
+                json!({"parts": parts, "new_payment": true})
+            } else {
+                json!({"parts": parts})
+            };
+            act(&remote, &id, "assign", &body)
+        }
+        BankCommand::Unassign { id, remote } => act(&remote, &id, "unassign", &json!({})),
+        BankCommand::Classify { id, purpose, gateway, fee, remote } => {
+            act(&remote, &id, "classify", &json!({"purpose": purpose, "gateway": gateway, "fee": fee}))
         }
         BankCommand::Ignore { id, remote } => act(&remote, &id, "ignore", &json!({})),
     }
 }
 
 fn act(remote: &Remote, id: &str, action: &str, body: &Value) -> anyhow::Result<()> {
+    post(remote, &format!("/v1/bank-transfers/{}/{action}", segment(id)), body, TRANSFER)
+}
+
+fn post(remote: &Remote, path: &str, body: &Value, fields: Fields) -> anyhow::Result<()> {
     with_client(remote, async |client: Client| {
-        let path = format!("/v1/bank-transfers/{}/{action}", segment(id));
-        let transfer: Value = client.once()?.post(&path, &[], body).await?;
-        show(remote.format(), &transfer, |transfer| rows(std::slice::from_ref(transfer), TRANSFER))
+        let result: Value = client.once()?.post(path, &[], body).await?;
+        show(remote.format(), &result, |result| rows(std::slice::from_ref(result), fields))
     })
 }
 
@@ -160,6 +203,7 @@ async fn import(client: Client, args: &StatementArgs) -> anyhow::Result<()> {
         ("currency", args.currency.as_deref().unwrap_or_default()),
     ];
     query.extend(args.save_map.then_some(("save_map", "true")));
+    query.extend(args.account.as_deref().map(|name| ("account", name)));
     let result: Value = upload(&client, "/v1/bank-statements", &query, &args.file).await?;
     show(args.remote.format(), &result, |result| format_import(result, args.dry_run))
 }
@@ -169,16 +213,26 @@ fn format_import(result: &Value, is_dry_run: bool) -> String {
     let columns: Vec<ImportColumnView> = serde_json::from_value(field("columns")).unwrap_or_default();
     let notes: Vec<String> = serde_json::from_value(field("notes")).unwrap_or_default();
     let transfers = elements(result, "transfers");
-    let payments: Vec<Value> = transfers.iter().flat_map(|one| elements(one, "payments")).cloned().collect();
-    let left_over: Vec<Value> =
-        transfers.iter().filter(|one| elements(one, "payments").is_empty()).cloned().collect();
+    let is_left_over = |one: &Value| one.get("state").is_some_and(|state| state == "unassigned");
+    let is_explained = |one: &Value| one.get("purpose").is_some_and(|purpose| !purpose.is_null());
+    let new = transfers.iter().filter(|one| !is_explained(one));
+    let payments: Vec<Value> = new.flat_map(|one| elements(one, "payments")).cloned().collect();
+    let explained: Vec<Value> = transfers.iter().filter(|one| is_explained(one)).cloned().collect();
+    let left_over: Vec<Value> = transfers.iter().filter(|one| is_left_over(one)).cloned().collect();
     let mut text = if is_dry_run && !columns.is_empty() { format_columns(&columns) } else { String::new() };
-    for (title, items, fields) in
-        [("Payments", payments, PAYMENT), ("Unassigned transfers", left_over, UNASSIGNED)]
-    {
+    for (title, items, fields) in [
+        ("Payments", payments, PAYMENT),
+        ("Entered payments and payouts", explained, TRANSFER),
+        ("Unassigned transfers", left_over, UNASSIGNED),
+    ] {
         if !items.is_empty() {
             text += &format!("{title}:\n{}\n", rows(&items, fields));
         }
+    }
+    if let Some(count) = field("unassigned_debits").as_u64().filter(|count| *count > 0) {
+        text += &format!(
+            "outgoing lines that wait for you: {count}; see `tandem payments unassigned --outgoing`\n"
+        );
     }
     let [booked, unassigned, known, debits, pending] =
         ["booked", "unassigned", "known", "debits", "pending"].map(field);

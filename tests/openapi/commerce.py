@@ -91,6 +91,10 @@ def bank_statements(api: Api) -> None:
     transfer = api.call("post_bank_statements", body=statement, currency=currency)["transfers"][0]["id"]
     assert transfer in [one["id"] for one in api.items("get_bank_transfers", unassigned=True)]
     assert api.call("post_bank_transfers_id_ignore", transfer)["state"] == "ignored"
+    assert api.call("post_bank_transfers_id_classify", transfer, body={"purpose": "fee"})["purpose"] == "fee"
+    assert api.call("post_bank_transfers_id_unassign", transfer)["state"] == "unassigned"
+    stated = {"account": api.items("get_bank_balances")[0]["account"], "date": time.strftime("%Y-%m-%d")}
+    assert api.call("post_bank_balances", body=stated | {"balance": "12.34"})["statement_balance"] == "12.34"
     assert api.call("post_bank_transfers_id_assign", transfer, body={"parts": [{"tenant": TENANT}]})["payments"]
     assert api.items("get_journal", tenant=TENANT)
     assert api.items("get_reports_balances")

@@ -123,6 +123,7 @@ def commerce_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("handsets_key", ("00:15:65:aa:bb:dd",), example("Handset", "mac")),
         ("redirect_services_key", ("ymcs",), example("RedirectService", "name", url=f"{SANDBOX}/yealink")),
         ("payment_gateways_key", ("spare",), example("PaymentGateway", "name reseller", url=f"{SANDBOX}/stripe")),
+        ("bank_accounts_key", ("savings",), example("BankAccount", "name issuer reseller")),
         ("dunning_policies_key", ("strict",), example("DunningPolicy", "name on_balance")),
         ("denied_phones_key", ("t46s-old",), example("DeniedPhone", "name")),
         ("firmware_key", ("ht802",), example("Firmware", "name")),
@@ -180,7 +181,8 @@ def billing(api: Api) -> None:
     api.call("get_invoices_number", number)
     assert api.call("get_tenants_tenant_invoices_number_pdf", TENANT, number).payload.read(4) == b"%PDF"
     api.call("post_tenants_tenant_ledger", TENANT, body=api.example("EntryBody", "cdr"))
-    api.call("post_tenants_tenant_charges", TENANT, body=api.example("ChargeBody", "product"))
+    charge = api.call("post_tenants_tenant_charges", TENANT, body=api.example("ChargeBody", "product"))
+    api.call("post_tenants_tenant_ledger_id_reverse", TENANT, charge["id"], body=api.example("ReversalBody"))
     deck = api.call("get_tenants_tenant_account", TENANT)["rate_deck"]
     indebted = {"balance": "-5.00", "credit_limit": "5.00", "rate_deck": deck}
     api.call("put_tenants_tenant", "debtor", body={"domain": "debtor.example", "currency": "GBP", "account": indebted})

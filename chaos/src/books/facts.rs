@@ -66,6 +66,11 @@ pub(super) enum Fact {
         tenant: String,
         credit: i64,
     },
+    /// A positive adjustment or a write-off is reversed.
+    Reclaimed {
+        tenant: String,
+        debit: i64,
+    },
     /// The job has run, and issued these invoices.
     Billed(Vec<Document>),
     Credited {

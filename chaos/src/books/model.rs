@@ -124,6 +124,7 @@ impl Model {
                 }
                 Fact::Paid { tenant, amount } => self.account(&tenant)?.pay(amount),
                 Fact::Adjusted { tenant, credit } => self.account(&tenant)?.adjust(credit),
+                Fact::Reclaimed { tenant, debit } => self.account(&tenant)?.waived -= debit,
                 Fact::Deleted { tenant, lost_payments } => self.delete(&tenant, lost_payments)?,
                 sale => self.note_sale(sale)?,
             }

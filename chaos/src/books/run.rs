@@ -93,6 +93,7 @@ impl Run {
         self.step(&Step::new(Verb::Bill, "", "", 0))?;
         none("gain", self.shell.gain())?;
         none("bank", self.shell.unreconciled_bank())?;
+        none("statement", self.shell.unreconciled_statement())?;
         none("closed", self.shell.changed_report())?;
         none("journal", self.shell.inconsistent_journal())?;
         none("issuers", self.shell.unbalanced_issuer())?;

@@ -60,6 +60,7 @@ pub(super) struct Shell {
     calls: calls::Calls,
     orders: orders::Orders,
     payments: Vec<payments::Received>,
+    banks: BTreeMap<TenantId, bank::Account>,
     records: rules::Records,
     facts: Vec<Fact>,
     /// The names of the commands that Tandem has accepted.
@@ -80,6 +81,7 @@ impl Shell {
             calls: calls::Calls::default(),
             orders: orders::Orders::default(),
             payments: Vec::new(),
+            banks: BTreeMap::new(),
             records: rules::Records::default(),
             facts: Vec::new(),
             commands: BTreeSet::new(),
@@ -137,6 +139,10 @@ impl Shell {
             Verb::Settle => self.settle(tenant),
             Verb::Transfer => self.transfer(tenant, step),
             Verb::Statement => self.import_statement(tenant, step),
+            Verb::Line => self.import_line(tenant, step.amount),
+            Verb::ShowEntered => self.show_entered(tenant),
+            Verb::CorrectLine => self.correct_line(tenant, step),
+            Verb::Reverse => self.reverse_entry(tenant, step),
             Verb::Card => self.start_checkout(tenant, step.amount),
             Verb::AutoTopUp => self.set_auto_top_up(tenant, step.amount),
             Verb::Confirm => self.confirm(tenant, step.item.is_empty()),
@@ -268,7 +274,16 @@ impl Shell {
         let mut applied = self.state.apply_unchecked(seq, &batch);
         self.archive.add(&applied);
         for archived in &applied.archive {
-            if let ArchivePayload::Entry(one) = &archived.record.payload {
+            if let ArchivePayload::Entry(one) = &archived.record.payload
+                && one.tenant != TenantId::PROVIDER
+            {
+                // A payment can reverse a write-off, so no step knows of it.
+                if one.entry.kind == tandem_state::EntryKind::WriteOff && one.entry.amount < Money(0) {
+                    self.facts.push(Fact::Reclaimed {
+                        tenant: self.name_of(one.tenant),
+                        debit: -one.entry.amount.0,
+                    });
+                }
                 let (sum, tax) = self.sums.entry(one.tenant).or_default();
                 *sum += one.entry.amount.0;
                 *tax -= if one.entry.kind.contra_account() == "tax" { one.entry.amount.0 } else { 0 };

@@ -122,6 +122,7 @@ impl Node {
         found.extend(super::survival::finding(&view));
         found.extend(non_voting(&status.nodes));
         found.push(self.reconciliation.finding());
+        found.extend(super::bank::finding(&view));
         found.extend(super::older_invoices::finding(&view));
         found.push(carriers(&view));
         found.extend(calendars(&view));

@@ -32,10 +32,13 @@ const NARROWED_ROUTES: &[&str] = &[
     "/v1/search",
     "/v1/line-tests",
     "/v1/line-tests/{id}",
+    "/v1/bank-balances",
     "/v1/bank-statements",
     "/v1/bank-transfers",
     "/v1/bank-transfers/{id}/assign",
+    "/v1/bank-transfers/{id}/classify",
     "/v1/bank-transfers/{id}/ignore",
+    "/v1/bank-transfers/{id}/unassign",
     "/v1/blocks",
     "/v1/closed-periods",
     "/v1/journal",
@@ -368,7 +371,9 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/numbers/{key}" => json!({"to": {"extension": "101"}}),
         "/v1/tenants/{tenant}/ledger" => json!({"kind": "top_up", "amount": "100.00", "reason": "none"}),
         "/v1/tenants/{tenant}/charges" => json!({"amount": "100.00", "text": "none"}),
-        "/v1/tenants/{tenant}/write-offs" => json!({"reason": "none"}),
+        "/v1/tenants/{tenant}/write-offs" | "/v1/tenants/{tenant}/ledger/{id}/reverse" => {
+            json!({"reason": "none"})
+        }
         "/v1/tenants/{tenant}/rerate" => json!({"since": "2026-01-01T00:00:00Z", "reason": "none"}),
         "/v1/tenants/{tenant}/agents/{extension}" => json!({"state": "idle"}),
         "/v1/tenants/{tenant}/agents/{extension}/queues/{queue}" => json!({"logged_in": false}),

@@ -6,6 +6,7 @@
 mod accounting;
 mod adding_people;
 mod backups;
+mod bank;
 mod call_handling;
 mod certificates;
 mod changes;

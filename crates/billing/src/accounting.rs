@@ -1,5 +1,5 @@
 //! The exports for closing a [`period`]: the [`journal`] and its [`summary`], the [`reports`] on tax and unpaid
-//! invoices, their [`creditors`], and the matching of [`bank`] transfers.
+//! invoices, their [`creditors`], the matching of [`bank`] transfers, and what is [`unsettled`].
 
 pub mod bank;
 pub mod creditors;
@@ -12,3 +12,4 @@ pub mod summary;
 #[cfg(test)]
 mod tests;
 pub mod transaction;
+pub mod unsettled;

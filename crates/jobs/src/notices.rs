@@ -92,6 +92,7 @@ fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {
         Topic::PortRequest(id) => ports::request(reader, view.commerce.port_order(tenant, id)?)?,
         Topic::PortCancellation(id) => ports::cancellation(view.commerce.port_order(tenant, id)?),
         Topic::PaymentReceived(id) => payments::received(reader, view.commerce.payment(tenant, id)?),
+        Topic::PaymentCancelled(id) => payments::cancelled(reader, view.commerce.payment(tenant, id)?),
         Topic::PaymentFailed(id) => payments::failed(reader, view.commerce.payment(tenant, id)?),
         Topic::Dunning(action) => payments::dunning(reader, action)?,
         Topic::ServiceRestored => payments::restored(reader)?,

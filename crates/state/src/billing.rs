@@ -43,6 +43,7 @@ pub mod rates;
 mod receivable;
 mod refund_room;
 pub(crate) mod reservation;
+mod reversal;
 mod sealed;
 mod source;
 pub(crate) mod spend_cap;

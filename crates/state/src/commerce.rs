@@ -30,7 +30,9 @@ use std::sync::Arc;
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{RECORDS_KEPT, invalid};
-use crate::config::{Common, Kind, PaymentGateway, Product, SignupPage, Tenant, ValidationError};
+use crate::config::{
+    BankAccount, Common, Kind, PaymentGateway, Product, SignupPage, Tenant, ValidationError,
+};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outbox::Outbox;
 use crate::outcome::Refusal;
@@ -118,6 +120,11 @@ subject_tables! {
                 Owner::Key(|owner| (owner, String::new(), 0)),
                 Bound::Rule("only staff import them, and a reseller keeps a limited number"),
                 Travel::ArchiveAndTrash(Restore::Merged);
+            /// The books of the bank accounts of the provider and of each reseller.
+            55 bank_books: OrdMap<TenantId, bank::BankBooks> =>
+                Owner::Provider,
+                Bound::Rule("only staff import them, and a reseller keeps a limited number"),
+                Travel::Stays("they sum entries that stay in this cluster's ledger");
             /// The saved mappings of the provider and of each reseller, by the source of the files.
             60 import_maps: OrdMap<(TenantId, String), Vec<String>> =>
                 Owner::Key(|owner| (owner, String::new())),
@@ -150,12 +157,14 @@ impl Subject for Commerce {
     fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
-/// A payment gateway or sign-up page has its reseller's name, so a later tenant of that name would get its customers.
+/// A payment gateway, sign-up page or bank account has its reseller's name, so a later tenant of that name would get its customers.
 fn sales_channel_of(common: &Common, reseller: &str) -> Option<String> {
     let gateway = common.all_of::<PaymentGateway>(TenantId::PROVIDER).find(|one| one.reseller == reseller);
     let page = common.all_of::<SignupPage>(TenantId::PROVIDER).find(|one| one.reseller == reseller);
     let gateway = gateway.map(|one| format!("is the reseller of payment gateway {}", one.name));
-    gateway.or_else(|| page.map(|one| format!("is the reseller of sign-up page {}", one.name)))
+    let bank = common.all_of::<BankAccount>(TenantId::PROVIDER).find(|one| one.reseller == reseller);
+    let bank = bank.map(|one| format!("is the reseller of bank account {}", one.name));
+    gateway.or_else(|| page.map(|one| format!("is the reseller of sign-up page {}", one.name))).or(bank)
 }
 
 fn rows_of<T>(table: &Records<T>, tenant: TenantId) -> impl DoubleEndedIterator<Item = &T> {

@@ -74,7 +74,9 @@ fn close_and_correct(demo: &Demo, first: &str, invoice: &Value) {
     let contents = std::fs::read_to_string(&summary).expect("a readable file");
     assert_eq!(contents.matches(" (INV-").count(), 4, "{contents}");
     let whole = journal(demo, "whole", &[]);
-    for accounts in ["^revenues:", "^liabilities:tax$", "^assets:payments$", "^assets:receivable:"] {
+    for accounts in
+        ["^revenues:", "^liabilities:tax$", "^assets:payments$", "^assets:receivable:", "^assets:bank:"]
+    {
         assert_eq!(balance(&[&summary], accounts), balance(&[&whole], accounts), "{accounts}");
     }
 }
@@ -98,7 +100,9 @@ fn configuration() -> Value {
 fn import_statements(demo: &Demo, date: &str, paid: &Value, partly_paid: &Value) {
     let (number, total) = (text(&paid["number"]), text(&paid["total"]));
     let camt = format!(
-        "<Document><BkToCstmrStmt><Stmt><Ntry><Amt Ccy=\"EUR\">{total}</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts>BOOK</Sts>\
+        "<Document><BkToCstmrStmt><Stmt><Bal><Tp><CdOrPrtry><Cd>CLBD</Cd></CdOrPrtry></Tp><Amt Ccy=\"EUR\">9000000</Amt>\
+         <CdtDbtInd>CRDT</CdtDbtInd><Dt><Dt>{date}</Dt></Dt></Bal>\
+         <Ntry><Amt Ccy=\"EUR\">{total}</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts>BOOK</Sts>\
          <BookgDt><Dt>{date}</Dt></BookgDt><AcctSvcrRef>4711</AcctSvcrRef><NtryDtls><TxDtls><RmtInf><Ustrd>{number}\
          </Ustrd></RmtInf></TxDtls></NtryDtls></Ntry></Stmt></BkToCstmrStmt></Document>"
     );
@@ -116,11 +120,22 @@ fn import_statements(demo: &Demo, date: &str, paid: &Value, partly_paid: &Value)
     };
     assert_eq!(import(&camt, &["--dry-run"]), [1, 0, 0]);
     assert_eq!(import(&camt, &[]), [1, 0, 0]);
+    let stated = journal(demo, "stated", &[]);
+    assert_eq!(balance(&[&stated], "^assets:bank:EUR$"), money(&json!("9000000")));
+    let forged =
+        std::fs::read_to_string(&stated).expect("a readable file").replace("= 9000000.00", "= 9000000.01");
+    std::fs::write(&stated, forged).expect("a writable file");
+    let checked =
+        Command::new("hledger").env("LC_ALL", "C.UTF-8").arg("-f").arg(&stated).arg("check").output();
+    assert!(String::from_utf8_lossy(&checked.expect("hledger").stderr).contains("balance assertion"));
     assert_eq!(import(&table, &[]), [0, 2, 1]);
     assert_eq!(import(&table, &[]), [0, 0, 3]);
     let left = demo.json(1, &["payments", "unassigned"]);
     assert_eq!([&left[0]["reason"], &left[1]["reason"]], ["other_amount", "already_paid"]);
     demo.json(1, &["payments", "assign", text(&left[0]["id"]), text(&left[0]["suggested_tenant"])]);
+    let banks = demo.json(1, &["accounting", "banks"]);
+    assert_eq!(banks[0]["suspense"], total, "{banks}");
+    demo.json(1, &["accounting", "bank-balance", "EUR", date, text(&banks[0]["balance"])]);
     let payments = demo.items(1, "/v1/payments");
     assert_eq!(payments.iter().map(|one| text(&one["amount"])).collect::<Vec<_>>(), ["5.00", total]);
     assert_eq!([&payments[1]["invoice"], &payments[1]["value_date"]], [number, date]);

@@ -51,7 +51,7 @@ commands! {
             PostponeDunning SetFrozen Take ShipOrder SetDeliveryAddress AddPortRequirements Cutover;
     }
     LedgerAction {
-        generated: Charge WriteOff RefundCall;
+        generated: Charge WriteOff RefundCall Reverse;
         others: ;
     }
     IntegrationAction {

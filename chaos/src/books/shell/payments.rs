@@ -1,10 +1,12 @@
 //! Payments and manual entries. The shell is the bank and the gateway, so it knows how much money has moved.
 
+use tandem_state::billing::LedgerAction;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::{
-    AutoTopUp, Card, Dispute, GatewayReport, NewPayment, PaymentMethod, PaymentState, Refund, TenantAction,
+    Action, AutoTopUp, Card, Dispute, GatewayReport, NewPayment, PaymentMethod, PaymentState, Refund,
+    TenantAction,
 };
-use tandem_state::{Command, EntryKind, NewEntry, TenantId};
+use tandem_state::{Command, EntryKind, LedgerEntry, NewEntry, TenantId};
 
 use super::{Acted, Mutant, Shell};
 use crate::books::facts::Fact;
@@ -78,6 +80,42 @@ impl Shell {
         known.for_each(|one| *one = Received { left: payment.left - amount, ..payment });
         self.note_in_bank(payment.tenant, payment.bank, -amount);
         self.facts.push(Fact::Paid { tenant: self.name_of(payment.tenant), amount: -amount });
+    }
+
+    /// A payment was a mistake, so the provider has none of its money.
+    pub(super) fn note_cancelled(&mut self, (tenant, id): (TenantId, u64)) {
+        let payment = self.payments.iter().find(|one| (one.tenant, one.id) == (tenant, id)).copied();
+        if let Some(payment) = payment.filter(|one| one.left > 0) {
+            self.reverse(payment, payment.left);
+        }
+    }
+
+    pub(super) fn reverse_entry(&mut self, tenant: TenantId, step: &Step) -> Acted {
+        let is_typed = |one: &&LedgerEntry| {
+            matches!(one.entry.kind, EntryKind::TopUp | EntryKind::Adjustment | EntryKind::WriteOff)
+                && one.own_date().is_some()
+        };
+        let one =
+            step.pick(self.archive.ledger.entries(tenant).iter().filter(is_typed)).ok_or("no entry")?.clone();
+        self.commit(Action::Ledger(
+            tenant,
+            LedgerAction::Reverse(Box::new(one.clone()), "a mistake".into()),
+        ))?;
+        let (name, amount) = (self.name_of(tenant), one.entry.amount.0);
+        let payment = one.entry.reason.strip_prefix("bank transfer ").and_then(|id| id.parse().ok());
+        match (one.entry.kind, payment) {
+            (EntryKind::TopUp, Some(id)) => self.note_cancelled((tenant, id)),
+            (EntryKind::TopUp, None) => {
+                self.note_in_bank(tenant, None, -amount);
+                self.facts.push(Fact::Paid { tenant: name, amount: -amount });
+            }
+            (EntryKind::Adjustment, _) if amount > 0 => {
+                self.facts.push(Fact::Reclaimed { tenant: name, debit: amount })
+            }
+            (EntryKind::Adjustment, _) => self.facts.push(Fact::Adjusted { tenant: name, credit: -amount }),
+            _ => {}
+        }
+        Ok(())
     }
 
     fn report(&mut self, tenant: TenantId, payment: u64, report: GatewayReport) -> Acted {

@@ -20,7 +20,7 @@ use crate::books::scenario::{CENT, Step};
 
 /// Begins the line of a tenant's aged receivables.
 const RECEIVABLES: &str = "owed by";
-const ALWAYS: Period = Period { since: Cut::START, until: Cut::END, zone: None };
+pub(super) const ALWAYS: Period = Period { since: Cut::START, until: Cut::END, zone: None };
 
 /// The facts that the auditor has seen outside the books.
 #[derive(Default)]
@@ -49,7 +49,7 @@ fn credit_of(one: &Transaction) -> Money {
 }
 
 impl Shell {
-    fn books<'a>(&'a self, period: &'a Period) -> Books<'a> {
+    pub(super) fn books<'a>(&'a self, period: &'a Period) -> Books<'a> {
         Books { state: &self.state, source: &self.archive.ledger, period, now: self.now }
     }
 
@@ -161,7 +161,9 @@ impl Shell {
             let older = self.archive.ledger.entries(*tenant).iter().filter(|one| one.booking.is_none());
             let older: Vec<String> = older.map(|one| format!("{tenant}-{}", one.number)).collect();
             for one in self.journal(&ALWAYS, *tenant).into_iter().filter(|one| !older.contains(&one.id)) {
-                let paid = one.postings.iter().filter(|(account, _)| account == "assets:payments");
+                let paid = one.postings.iter().filter(|(account, _)| {
+                    account == "assets:payments" || account.starts_with("assets:gateways:")
+                });
                 *rests.entry(one.creditor.reseller.unwrap_or(TenantId::PROVIDER)).or_default() -=
                     paid.map(|(_, amount)| amount.0).sum::<i64>();
             }
@@ -202,6 +204,7 @@ impl Shell {
             let is_listed = !self.owes_others(tenant, issuer) && !aged.total().is_zero();
             lines.extend(is_listed.then(|| format!("{RECEIVABLES} {tenant}: {aged:?}")));
         }
+        lines.extend(self.bank_journal(&period, TenantId::PROVIDER).iter().map(|one| format!("{one:?}")));
         let documents = state.all_of::<Invoice>(TenantId::PROVIDER);
         let own =
             documents.filter(|one| period.has_document(one) && one.issuer == issuer && !issuer.is_empty());

@@ -1,7 +1,13 @@
-//! Decides what an import does with each incoming transfer: it is known, or pays invoices, or is left for staff.
+//! Matches the lines of bank statements with invoices. [`Plan`] decides what an import does with each line, and
+//! [`journal`] reads the accounts' books.
 
+mod accounts;
+mod entered;
+pub mod journal;
 mod payers;
+mod plan;
 mod reversals;
+mod suggestions;
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,17 +15,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::civil::Date;
 use jiff::{Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
-use tandem_state::billing::legacy;
 use tandem_state::billing::money::Money;
-use tandem_state::commerce::bank::{BankCredit, BankTransfer, NewTransfer, PARTS_MAX, TransferPart};
+use tandem_state::commerce::bank::{BankCredit, BankTransfer, PARTS_MAX, TransferPart};
 use tandem_state::commerce::{Payment, PaymentMethod};
 use tandem_state::config::{Invoice, Issuer};
 use tandem_state::{ClusterTime, State, TenantId};
 use utoipa::ToSchema;
 
+pub use self::accounts::Accounts;
+pub use self::entered::Entered;
 use self::payers::Payers;
+pub use self::plan::{Plan, Undone};
 pub use self::reversals::Debits;
-use self::reversals::Reversals;
+use self::suggestions::Suggestions;
 use super::invoice_numbers::{InvoiceNumbers, Named, plain};
 
 /// Staff and the bank date one transfer at most this many days apart.
@@ -39,7 +47,7 @@ const ENTRY_DAYS: i64 = 14;
 ///   customer's name.
 /// - `other_payee`: it went to the bank account of another issuer than the invoice's.
 /// - `before_invoice`: it has only a short number, and is older than that invoice.
-/// - `reversed`: a debit of the same statement takes it back.
+/// - `reversed`: a debit takes it back.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum UnmatchedReason {
@@ -55,11 +63,20 @@ pub enum UnmatchedReason {
     Reversed,
 }
 
-/// Why a transfer is left for staff, and the first invoice that it names.
+/// Why a transfer is left for staff, and whose it may be.
 #[derive(Debug, Clone, Copy)]
 pub struct Unmatched<'a> {
     pub reason: UnmatchedReason,
+    /// The first invoice that it names, or else one that its payer and its amount suggest.
     pub invoice: Option<&'a Invoice>,
+    /// The customer that its payer suggests, if no invoice fits.
+    pub tenant: Option<TenantId>,
+}
+
+impl<'a> Unmatched<'a> {
+    fn of(reason: UnmatchedReason, invoice: Option<&'a Invoice>) -> Unmatched<'a> {
+        Unmatched { reason, invoice, tenant: None }
+    }
 }
 
 /// Matches transfers with the invoices of one seller.
@@ -68,6 +85,11 @@ pub struct Matcher<'a> {
     owner: TenantId,
     numbers: InvoiceNumbers<'a>,
     payers: OnceCell<Payers>,
+    suggestions: OnceCell<Suggestions<'a>>,
+    /// The entered payments that earlier lines of this import have shown.
+    linked: BTreeSet<(TenantId, u64)>,
+    /// The written-off invoices that earlier lines of this import have paid.
+    recovered: BTreeSet<String>,
     /// The unpaid invoices of the tenants that this import pays for, oldest first, after its earlier transfers.
     unpaid: BTreeMap<TenantId, Vec<(&'a str, Money)>>,
 }
@@ -80,6 +102,9 @@ impl<'a> Matcher<'a> {
             owner,
             numbers: InvoiceNumbers::new(state),
             payers: OnceCell::new(),
+            suggestions: OnceCell::new(),
+            linked: BTreeSet::new(),
+            recovered: BTreeSet::new(),
             unpaid: BTreeMap::new(),
         }
     }
@@ -96,9 +121,15 @@ impl<'a> Matcher<'a> {
         })
     }
 
+    /// The amount that an invoice still needs, also if that was written off.
     fn open(&self, invoice: &Invoice) -> Money {
         let unpaid = self.unpaid_of(invoice.tenant);
-        unpaid.iter().find(|(number, _)| *number == invoice.number).map_or(Money(0), |(_, open)| *open)
+        let open =
+            unpaid.iter().find(|(number, _)| *number == invoice.number).map_or(Money(0), |(_, open)| *open);
+        if self.recovered.contains(&invoice.number) {
+            return open;
+        }
+        open.plus(self.state.billing.bad_debt(invoice.tenant, &invoice.number).rounded_up(&invoice.currency))
     }
 
     /// Whether an invoice asks for this amount: its total, or all that is unpaid up to it, or all that is unpaid.
@@ -148,11 +179,6 @@ impl<'a> Matcher<'a> {
     fn is_entered(&self, tenant: TenantId, credit: &BankCredit) -> bool {
         let commerce = &self.state.commerce;
         let same_reference = commerce.payment_with_reference(&self.state.common, tenant, &credit.reference);
-        let is_near = |payment: &Payment| match payment.request.value_date.as_str() {
-            "" => days_between(&credit.date, &date_of(payment.created))
-                .is_some_and(|days| (-SLACK_DAYS..=ENTRY_DAYS).contains(&days)),
-            date => days_between(&credit.date, date).is_some_and(|days| days.abs() <= SLACK_DAYS),
-        };
         let is_imported = |payment: &Payment| {
             let day = credit.date.parse::<Date>().unwrap_or_default();
             let near = (-ENTRY_DAYS..=ENTRY_DAYS).map(|days| day.saturating_add(days.days()).to_string());
@@ -164,7 +190,9 @@ impl<'a> Matcher<'a> {
                 payment.request.method == PaymentMethod::BankTransfer && !payment.credit().is_zero();
             is_transfer
                 && payment.request.amount == credit.amount
-                && is_near(payment)
+                && is_near(payment, credit)
+                && payment.statement_line.is_empty()
+                && !self.linked.contains(&(tenant, payment.id))
                 && !is_imported(payment)
         };
         same_reference.is_some_and(|payment| payment.request.amount == credit.amount)
@@ -173,7 +201,7 @@ impl<'a> Matcher<'a> {
 
     /// The payments that a stored transfer would become now.
     pub fn parts_of_stored(&self, transfer: &BankTransfer) -> Result<Vec<TransferPart>, Unmatched<'a>> {
-        let reversed = Unmatched { reason: UnmatchedReason::Reversed, invoice: None };
+        let reversed = Unmatched::of(UnmatchedReason::Reversed, None);
         if transfer.is_reversed { Err(reversed) } else { self.parts_of(&transfer.credit) }
     }
 
@@ -184,7 +212,7 @@ impl<'a> Matcher<'a> {
         let found = self.numbers.named_in(&credit.text, &is_own);
         let named: Vec<&Invoice> = found.iter().map(|one| one.invoice).collect();
         let unpaid: Vec<&Invoice> = named.iter().copied().filter(|one| self.open(one) > Money(0)).collect();
-        let refuse = |reason| Err(Unmatched { reason, invoice: unpaid.first().or(named.first()).copied() });
+        let refuse = |reason| Err(Unmatched::of(reason, unpaid.first().or(named.first()).copied()));
         let is_foreign =
             |one: &&Invoice| state.billing.account_currency(&state.common, one.tenant) != credit.currency;
         let is_entered = |one: &&Invoice| self.is_entered(one.tenant, credit);
@@ -195,7 +223,7 @@ impl<'a> Matcher<'a> {
             |one: &Invoice, amount| TransferPart { tenant: one.tenant, invoice: one.number.clone(), amount };
         let open: Money = unpaid.iter().map(|one| self.open(one)).sum();
         let parts: Vec<TransferPart> = match unpaid.as_slice() {
-            _ if named.is_empty() => return refuse(UnmatchedReason::NoInvoice),
+            _ if named.is_empty() => return Err(self.suggest(credit)),
             _ if named.iter().any(is_foreign) => return refuse(UnmatchedReason::OtherCurrency),
             _ if named.iter().any(is_entered) => return refuse(UnmatchedReason::AlreadyEntered),
             [] => return refuse(UnmatchedReason::AlreadyPaid),
@@ -211,9 +239,27 @@ impl<'a> Matcher<'a> {
         }
     }
 
+    /// Guesses whose transfer it is, if it names no invoice.
+    fn suggest(&self, credit: &BankCredit) -> Unmatched<'a> {
+        let known = || Suggestions::of(self.state, self.owner, |tenant| self.is_customer(tenant));
+        let (tenant, invoice) = self.suggestions.get_or_init(known).find(self.state, credit);
+        Unmatched { reason: UnmatchedReason::NoInvoice, invoice, tenant }
+    }
+
+    /// Whether a line has the tenant's name, or the number of one of its invoices.
+    fn names(&self, tenant: TenantId, credit: &BankCredit) -> bool {
+        let payer = if credit.payer.is_empty() { &credit.text } else { &credit.payer };
+        let is_own = |invoice: &Invoice| invoice.tenant == tenant;
+        self.state.tenant(tenant).is_some_and(|one| payers::names(payer, one))
+            || self.numbers.named_in(&credit.text, &is_own).iter().any(|one| one.is_certain)
+    }
+
     /// Settles invoices as the payment will: the one that it names, and then the oldest.
     fn pay(&mut self, part: &TransferPart) {
-        let (mut unpaid, mut left) = (self.unpaid_of(part.tenant), part.amount);
+        let is_first = self.recovered.insert(part.invoice.clone());
+        let bad_debt =
+            if is_first { self.state.billing.bad_debt(part.tenant, &part.invoice) } else { Money(0) };
+        let (mut unpaid, mut left) = (self.unpaid_of(part.tenant), part.amount.minus(bad_debt).max(Money(0)));
         let mut in_order: Vec<&mut (&str, Money)> = unpaid.iter_mut().collect();
         in_order.sort_by_key(|one| one.0 != part.invoice);
         for (_, open) in in_order {
@@ -221,6 +267,15 @@ impl<'a> Matcher<'a> {
             (*open, left) = (open.minus(paid), left.minus(paid));
         }
         self.unpaid.insert(part.tenant, unpaid);
+    }
+}
+
+/// Whether the date of a payment that staff have entered can be that of a line.
+fn is_near(payment: &Payment, credit: &BankCredit) -> bool {
+    match payment.request.value_date.as_str() {
+        "" => days_between(&credit.date, &date_of(payment.created))
+            .is_some_and(|days| (-SLACK_DAYS..=ENTRY_DAYS).contains(&days)),
+        date => days_between(&credit.date, date).is_some_and(|days| days.abs() <= SLACK_DAYS),
     }
 }
 
@@ -242,101 +297,6 @@ pub fn sealed_invoices_in<'a>(state: &State, credits: impl Iterator<Item = &'a B
     }
     let numbers = InvoiceNumbers::new(state);
     credits.flat_map(|credit| numbers.sealed_in(&credit.text)).collect()
-}
-
-/// The effects of an import.
-#[derive(Debug, Default)]
-pub struct Plan<'a> {
-    /// The transfers that no earlier import had, by date, each with the reason if it is left for staff.
-    pub new: Vec<(NewTransfer, Option<Unmatched<'a>>)>,
-    /// The number of the others.
-    pub known: usize,
-    pub undone: Vec<Undone>,
-}
-
-/// A debit that takes back a transfer of an earlier import, that one's date and number, and whether it is booked.
-pub type Undone = (BankCredit, (String, u32), bool);
-
-impl<'a> Plan<'a> {
-    pub fn of(state: &'a State, owner: TenantId, credits: Vec<BankCredit>, debits: Debits) -> Plan<'a> {
-        let mut reversals = Reversals::of(debits);
-        let (mut plan, mut matcher) = (Plan::default(), Matcher::new(state, owner));
-        let mut days = BTreeMap::<String, Vec<BankCredit>>::new();
-        for credit in credits {
-            days.entry(credit.date.clone()).or_default().push(credit);
-        }
-        for (date, credits) in days {
-            let stored = || state.commerce.transfers_on(owner, &date);
-            let (count, last) = (credits.len(), stored().next_back().map_or(0, |(number, _)| number));
-            let (new, unpaired) = pair(credits, stored().map(|(_, one)| one).collect());
-            // Two formats can word one transfer differently, and a part payment would match twice.
-            let payments = unpaired
-                .iter()
-                .flat_map(|one| one.payments.iter().map(|(tenant, _)| (*tenant, one.credit.amount)));
-            let booked: BTreeSet<(TenantId, Money)> = payments.collect();
-            plan.known += count - new.len();
-            for (credit, number) in new.into_iter().zip(last.saturating_add(1)..) {
-                let hold = |reason, parts: &[TransferPart]| {
-                    let invoice = parts
-                        .first()
-                        .and_then(|part| state.find::<Invoice>(TenantId::PROVIDER, &part.invoice));
-                    (Vec::new(), Some(Unmatched { reason, invoice }))
-                };
-                let is_reversed = reversals.take(&credit).is_some();
-                let (parts, unmatched) = match matcher.parts_of(&credit) {
-                    found if is_reversed => hold(UnmatchedReason::Reversed, &found.unwrap_or_default()),
-                    Ok(parts) if parts.iter().any(|part| booked.contains(&(part.tenant, credit.amount))) => {
-                        hold(UnmatchedReason::PossibleDuplicate, &parts)
-                    }
-                    Ok(parts) => (parts, None),
-                    Err(unmatched) => (Vec::new(), Some(unmatched)),
-                };
-                parts.iter().for_each(|part| matcher.pay(part));
-                let is_reversed = is_reversed && !legacy::predates_dates(state);
-                plan.new.push((NewTransfer { number, credit, parts, is_reversed }, unmatched));
-            }
-        }
-        Plan { undone: reversals.of_earlier(state, owner), ..plan }
-    }
-}
-
-/// Pairs a day's transfers with the stored ones, one to one, and returns the rest of each.
-fn pair(
-    mut credits: Vec<BankCredit>,
-    mut stored: Vec<&BankTransfer>,
-) -> (Vec<BankCredit>, Vec<&BankTransfer>) {
-    // The closest likeness goes first, so that a weaker one does not take another transfer's partner.
-    for (by_reference, by_text) in [(true, true), (true, false), (false, true)] {
-        let key = |credit: &BankCredit| {
-            let reference = if by_reference { credit.reference.clone() } else { String::new() };
-            (
-                credit.amount,
-                credit.currency.clone(),
-                reference,
-                if by_text { plain(&credit.text) } else { String::new() },
-            )
-        };
-        let mut alike = BTreeMap::<_, Vec<&BankTransfer>>::new();
-        for known in stored {
-            alike.entry(key(&known.credit)).or_default().push(known);
-        }
-        credits.retain(|credit| {
-            let is_comparable = by_text || !credit.reference.is_empty();
-            let Some(candidates) = alike.get_mut(&key(credit)).filter(|_| is_comparable) else { return true };
-            let partner = candidates.iter().position(|known| can_be_same(&known.credit, credit));
-            partner.map(|at| candidates.remove(at)).is_none()
-        });
-        stored = alike.into_values().flatten().collect();
-    }
-    (credits, stored)
-}
-
-/// Whether no fact that both have differs. A table often lacks the reference and the account, and shortens names.
-fn can_be_same(one: &BankCredit, other: &BankCredit) -> bool {
-    let agree = |one: &str, other: &str| one.is_empty() || other.is_empty() || one == other;
-    agree(&one.reference, &other.reference)
-        && agree(&one.account, &other.account)
-        && is_same_payer(one, other)
 }
 
 /// Also true if one has no payer.

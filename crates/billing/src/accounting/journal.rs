@@ -11,9 +11,9 @@ use super::period::Period;
 use super::transaction::{Subject, Transaction};
 
 /// The entries in one read.
-const PAGE: u64 = 250;
+pub(super) const PAGE: u64 = 250;
 /// The account that balances those that a period begins with.
-const BROUGHT_FORWARD: &str = "equity:brought_forward";
+pub(super) const BROUGHT_FORWARD: &str = "equity:brought_forward";
 
 /// The place of an item in a journal: its tenant, and a number that rises.
 pub type Key = (TenantId, u64);

@@ -10,7 +10,7 @@ use tandem_state::commerce::{NewPayment, PaymentMethod, TenantAction};
 use tandem_state::config::{ConfigChange, Invoice, Issuer, RateDeck, Tenant};
 use tandem_state::*;
 
-use super::bank::{Debits, Plan, UnmatchedReason};
+use super::bank::{Accounts, Debits, Plan, UnmatchedReason};
 use super::journal::{Books, Item};
 use super::ledger::Ledger;
 use super::period::{Cut, Period};
@@ -161,7 +161,9 @@ fn credit(amount: &str, text: &str) -> BankCredit {
 /// The invoices that each new transfer pays, or the reason why it pays none.
 fn matches(state: &State, credits: Vec<BankCredit>) -> Vec<Result<String, UnmatchedReason>> {
     let mut found = Vec::new();
-    for (transfer, unmatched) in Plan::of(state, TenantId::PROVIDER, credits, Debits::default()).new {
+    for (transfer, unmatched) in
+        Plan::of(state, (TenantId::PROVIDER, &Accounts::default()), credits, Debits::default()).new
+    {
         let invoices: Vec<String> = transfer.parts.into_iter().map(|part| part.invoice).collect();
         found.push(unmatched.map_or(Ok(invoices.join(" ")), |one| Err(one.reason)));
     }
@@ -195,7 +197,11 @@ fn a_transfer_is_matched_by_invoice_number_and_amount() {
     let twice = matches(&state, vec![credit("30", "18"), credit("10", "17")]);
     assert_eq!(twice, [Ok("00000018".to_owned()), Err(UnmatchedReason::AlreadyPaid)]);
     assert!(
-        Plan::of(&state, TenantId(9), vec![credit("10", "17")], Debits::default()).new[0].0.parts.is_empty(),
+        Plan::of(&state, (TenantId(9), &Accounts::default()), vec![credit("10", "17")], Debits::default())
+            .new[0]
+            .0
+            .parts
+            .is_empty(),
         "another seller"
     );
 }
@@ -264,7 +270,7 @@ fn a_debit_that_takes_a_transfer_back_holds_it_or_names_the_booked_one() {
     let mut state = owing(&[("00000017", "10")]);
     let debit = |text: &str| BankCredit { date: "2027-01-06".into(), ..credit("10", text) };
     let reasons = |credits, debits| -> Vec<Option<UnmatchedReason>> {
-        let plan = Plan::of(&state, TenantId::PROVIDER, credits, debits);
+        let plan = Plan::of(&state, (TenantId::PROVIDER, &Accounts::default()), credits, debits);
         plan.new.into_iter().map(|(_, unmatched)| unmatched.map(|one| one.reason)).collect()
     };
     let (paid, reversed) = (|| credit("10", "Invoice 17"), Some(UnmatchedReason::Reversed));
@@ -276,12 +282,12 @@ fn a_debit_that_takes_a_transfer_back_holds_it_or_names_the_booked_one() {
 
     let booked = BankTransfer { credit: paid(), payments: vec![(ACME, 1)], ..BankTransfer::default() };
     state.commerce.edit().transfers.insert((TenantId::PROVIDER, "2027-01-05".into(), 1), Arc::new(booked));
-    let undone = Plan::of(&state, TenantId::PROVIDER, Vec::new(), marked()).undone;
+    let undone = Plan::of(&state, (TenantId::PROVIDER, &Accounts::default()), Vec::new(), marked()).undone;
     assert_eq!(undone, [(debit("Wrong account"), ("2027-01-05".to_owned(), 1), true)]);
 
     let waiting = BankTransfer { credit: paid(), ..BankTransfer::default() };
     state.commerce.edit().transfers.insert((TenantId::PROVIDER, "2027-01-05".into(), 1), Arc::new(waiting));
-    let undone = Plan::of(&state, TenantId::PROVIDER, Vec::new(), marked()).undone;
+    let undone = Plan::of(&state, (TenantId::PROVIDER, &Accounts::default()), Vec::new(), marked()).undone;
     assert_eq!(undone, [(debit("Wrong account"), ("2027-01-05".to_owned(), 1), false)]);
 }
 
@@ -302,8 +308,12 @@ fn a_stored_transfer_accounts_for_exactly_one_of_a_later_file() {
             let key = (TenantId::PROVIDER, transfer.credit.date.clone(), number);
             state.commerce.edit().transfers.insert(key, Arc::new(transfer));
         }
-        let plan =
-            Plan::of(&state, TenantId::PROVIDER, file.iter().copied().map(with).collect(), Debits::default());
+        let plan = Plan::of(
+            &state,
+            (TenantId::PROVIDER, &Accounts::default()),
+            file.iter().copied().map(with).collect(),
+            Debits::default(),
+        );
         let found: Vec<&str> = plan.new.iter().map(|(one, _)| one.credit.reference.as_str()).collect();
         assert_eq!((&found, plan.known), (&new, file.len() - new.len()), "{stored:?} {file:?}");
     }

@@ -84,7 +84,9 @@ pub fn currency_of(state: &State, tenant: TenantId) -> &str {
 /// The contra account of a kind of entry, below the top-level account from which hledger infers its type.
 pub fn contra_account(kind: EntryKind) -> String {
     let class = match kind {
-        EntryKind::TopUp | EntryKind::PaymentReversal | EntryKind::IssuerTransfer => "assets",
+        EntryKind::TopUp | EntryKind::PaymentReversal | EntryKind::IssuerTransfer | EntryKind::Bank => {
+            "assets"
+        }
         EntryKind::Tax | EntryKind::Surcharge => "liabilities",
         EntryKind::Opening => "equity",
         EntryKind::WriteOff | EntryKind::Adjustment => "expenses",
@@ -101,6 +103,11 @@ pub fn contra_account(kind: EntryKind) -> String {
     format!("{class}:{}", kind.contra_account())
 }
 
+/// The account of the money that a gateway has collected, and not paid out yet.
+pub(super) fn gateway_account(name: &str) -> String {
+    format!("assets:gateways:{name}")
+}
+
 /// The account of a named tax or surcharge. Two spaces would end an account's name, and a colon divide it.
 pub(super) fn levy_account(kind: EntryKind, title: &str) -> String {
     let words =
@@ -113,6 +120,9 @@ pub(super) fn levy_account(kind: EntryKind, title: &str) -> String {
 
 /// The reason of a tax is its document, a colon and its title. That of a surcharge is its title.
 fn account_of(one: &LedgerEntry) -> String {
+    if let Some(booking) = one.booking.as_ref().filter(|booking| !booking.gateway.is_empty()) {
+        return gateway_account(&booking.gateway);
+    }
     match (one.entry.kind, one.entry.reason.as_str()) {
         (kind @ EntryKind::Tax, reason) => levy_account(kind, reason.split_once(": ").unwrap_or_default().1),
         (kind @ EntryKind::Surcharge, title) => levy_account(kind, title),
@@ -140,6 +150,15 @@ impl PlainText<'_> {
     /// Sets a balance. It books nothing if the preceding period's file is read too.
     pub fn assignment(&self, account: &str, other: &str, balance: Money) -> String {
         format!("{}    {account}  = {balance} {}\n    {other}\n\n", self.head(), self.currency)
+    }
+
+    /// Has hledger check a balance.
+    pub fn assertion(&self, account: &str, balance: Money) -> String {
+        format!(
+            "{}    {account}  0 {currency} = {balance} {currency}\n\n",
+            self.head(),
+            currency = self.currency
+        )
     }
 
     fn head(&self) -> String {

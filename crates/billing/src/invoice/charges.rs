@@ -1,6 +1,6 @@
 //! Sums the charges of a billing period by invoice line.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use tandem_state::billing::money::Money;
@@ -63,9 +63,16 @@ impl Charges {
     ) -> Result<Charges, String> {
         let period = month.period.as_ref().ok_or("the month has no billing period")?;
         let mut entries = CoveredEntries::new(payer, &period.treatment.issuer, &period.coverage);
-        let mut charges = Charges::default();
+        let (mut charges, mut reversed) = (Charges::default(), BTreeSet::new());
         while let Some(page) = entries.next_page(state, source)? {
-            page.into_iter().for_each(|entry| charges.add(state, entry));
+            for entry in page {
+                // A reversal comes before its charge, and neither becomes a line.
+                match entry.booking.as_ref().and_then(|booking| booking.reverses) {
+                    Some(charge) if entry.entry.amount > Money(0) => reversed.extend([charge]),
+                    _ if reversed.remove(&entry.number) => {}
+                    _ => charges.add(state, entry),
+                }
+            }
         }
         Ok(charges)
     }

@@ -27,6 +27,9 @@ fn payment(method: PaymentMethod) -> Payment {
         disputes: Vec::new(),
         saved_card: String::new(),
         creditor: None,
+        booked_on: None,
+        statement_line: String::new(),
+        refunds_on_statement: Money(0),
     }
 }
 

@@ -24,6 +24,16 @@ pub(super) fn received(reader: &Reader<'_>, payment: &Payment) -> Notice {
     Notice::new(t.tr_with("Payment of {amount} received", &[("amount", &amount)]), [opening, link])
 }
 
+pub(super) fn cancelled(reader: &Reader<'_>, payment: &Payment) -> Notice {
+    let (t, amount) = (reader.t, reader.amount_in(payment.request.amount, &payment.currency));
+    let opening = t.tr_with(
+        "We had booked a bank transfer of {amount}{purpose} to your account by mistake, and have taken it out again.",
+        &[("amount", &amount), ("purpose", &purpose(t, payment))],
+    );
+    let link = reader.link(t.tr("See your balance and invoices"), BILLING_PAGE);
+    Notice::new(t.tr_with("Payment of {amount} cancelled", &[("amount", &amount)]), [opening, link])
+}
+
 pub(super) fn failed(reader: &Reader<'_>, payment: &Payment) -> Notice {
     let (t, amount) = (reader.t, reader.amount_in(payment.request.amount, &payment.currency));
     let opening = t.tr_with(

@@ -28,7 +28,9 @@ impl LedgerSums {
         let Some(booking) = &entry.booking else { return as_money };
         let has_document = booking.treatment.is_invoiced() || !booking.invoice.is_empty();
         match kind {
-            EntryKind::Adjustment | EntryKind::WriteOff | EntryKind::IssuerTransfer => LedgerSums::default(),
+            EntryKind::Adjustment | EntryKind::WriteOff | EntryKind::IssuerTransfer | EntryKind::Bank => {
+                LedgerSums::default()
+            }
             EntryKind::Opening | EntryKind::TopUp | EntryKind::PaymentReversal => as_money,
             _ if !has_document => as_money,
             EntryKind::Tax => LedgerSums { invoiced: cost, tax: cost, money: Money(0) },

@@ -103,10 +103,29 @@ impl Billing {
         self.claims_on(tenant).map_or_else(unknown, |claims| claims.creditor_of(issuer))
     }
 
+    /// The day of a time in the zone of a tenant's issuer.
+    pub fn issuers_day_at(&self, tenant: TenantId, time: ClusterTime) -> Day {
+        let days = self.accounts.get(&tenant).and_then(|account| account.days);
+        days.map_or(Day::in_utc(time), |days| days.issuer.day_at(time))
+    }
+
     /// The date for money that arrived on a day. A bank can date a transfer ahead, and it then counts today.
     pub(crate) fn date_of_receipt(&self, common: &Common, tenant: TenantId, day: Option<Day>) -> Option<Day> {
         let today = self.accounts.get(&tenant)?.issuers_day(common.time);
         day.filter(|_| !legacy::predates_dates(common)).map(|day| day.min(today))
+    }
+}
+
+impl State {
+    /// Refuses a closing that would open a seller's books again.
+    pub fn check_closing(&self, (seller, issuer): (TenantId, &str), until: Day) -> Result<(), Refusal> {
+        let reseller = (seller != TenantId::PROVIDER).then_some(seller);
+        let closed = match issuer {
+            "" => self.billing.closed_books.get(&(seller, String::new())).copied().unwrap_or_default(),
+            _ => self.billing.open_from(&Creditor { issuer: issuer.to_owned(), reseller }),
+        };
+        let why = || reason!(WrongState, "the books are closed until {closed}, and cannot be opened again");
+        if until < closed { Err(Refusal::Conflict(why())) } else { Ok(()) }
     }
 }
 
@@ -127,15 +146,7 @@ pub(crate) fn close_books(
     if until > Day::in_utc(state.clock.confirmed(step.now)).plus(1) {
         return Err(invalid("until", reason!(OutOfRange, "must not be after today")));
     }
-    let reseller = (seller != TenantId::PROVIDER).then_some(seller);
-    let closed = match issuer {
-        "" => state.billing.closed_books.get(&(seller, String::new())).copied().unwrap_or_default(),
-        _ => state.billing.open_from(&Creditor { issuer: issuer.to_owned(), reseller }),
-    };
-    if until < closed {
-        let why = reason!(WrongState, "the books are closed until {closed}, and cannot be opened again");
-        return Err(Refusal::Conflict(why));
-    }
+    state.check_closing((seller, issuer), until)?;
     state.billing.closed_books.insert((seller, issuer.to_owned()), until);
     let subject = if issuer.is_empty() { "all books".to_owned() } else { format!("the books of {issuer}") };
     step.effects.push(Publication::Audit(format!("close {subject} until {until}")));

@@ -81,6 +81,9 @@ pub enum EntryKind {
     /// One of a pair of entries that move a part of the balance between the books of two issuers or resellers.
     #[n(17, since = 5)]
     IssuerTransfer,
+    /// An entry in the books of a bank account. No tenant's ledger has one.
+    #[n(18, since = 7)]
+    Bank,
 }
 
 impl EntryKind {
@@ -105,6 +108,7 @@ impl EntryKind {
             EntryKind::IncludedTax => "included_tax",
             EntryKind::Surcharge => "surcharges",
             EntryKind::IssuerTransfer => "issuer_transfers",
+            EntryKind::Bank => "bank",
         }
     }
 }
@@ -171,6 +175,15 @@ pub struct Booking {
     /// The last earlier entry that has a `date`.
     #[n(43, since = 6)]
     pub previous: Option<DatedLink>,
+    /// For a card payment or its reversal: the gateway that has the money.
+    #[n(44, since = 7)]
+    pub gateway: String,
+    /// The number of the entry that this one reverses.
+    #[n(45, since = 7)]
+    pub reverses: Option<u64>,
+    /// For an entry of the kind `Bank`: its accounts.
+    #[n(46, since = 7)]
+    pub bank: Option<Box<crate::commerce::bank::BankPosting>>,
 }
 
 /// The facts of a call that its invoice line sums.
@@ -241,6 +254,7 @@ impl NewEntry {
             | EntryKind::WriteOff
             | EntryKind::IncludedTax
             | EntryKind::IssuerTransfer
+            | EntryKind::Bank
             | EntryKind::Surcharge => None,
         }
     }

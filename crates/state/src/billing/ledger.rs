@@ -30,6 +30,8 @@ pub(super) struct Facts {
     pub(super) value_date: String,
     /// The accounting date, if it is not today.
     pub(super) date: Option<Day>,
+    pub(super) gateway: String,
+    pub(super) reverses: Option<u64>,
 }
 
 /// The known facts of money that has arrived.
@@ -42,6 +44,8 @@ pub(crate) struct Receipt<'a> {
     pub(crate) date: Option<Day>,
     /// The seller whose bank account or gateway has received it.
     pub(crate) payee: Option<TenantId>,
+    /// Empty for a bank transfer.
+    pub(crate) gateway: &'a str,
 }
 
 impl State {
@@ -237,7 +241,7 @@ impl Billing {
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         entry: NewEntry,
-        Receipt { invoice, value_date, date, payee }: Receipt<'_>,
+        Receipt { invoice, value_date, date, payee, gateway }: Receipt<'_>,
     ) -> Option<Creditor> {
         self.start_books(common, tenant);
         if let Some(payee) = payee.filter(|_| !legacy::ignores_payees(common))
@@ -254,7 +258,8 @@ impl Billing {
             Some(creditor) => self.facts_in(tenant, creditor),
             None => self.facts_of_credit(common, tenant, invoice),
         };
-        self.post(common, step, tenant, entry, Facts { value_date: value_date.to_owned(), date, ..facts });
+        let (value_date, gateway) = (value_date.to_owned(), gateway.to_owned());
+        self.post(common, step, tenant, entry, Facts { value_date, date, gateway, ..facts });
         creditor
     }
 
@@ -265,10 +270,10 @@ impl Billing {
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         entry: NewEntry,
-        creditor: Option<&Creditor>,
+        (creditor, date, gateway): (Option<&Creditor>, Option<Day>, &str),
     ) {
         let facts = creditor.map(|creditor| self.facts_in(tenant, creditor)).unwrap_or_default();
-        self.post(common, step, tenant, entry, facts);
+        self.post(common, step, tenant, entry, Facts { date, gateway: gateway.to_owned(), ..facts });
     }
 
     /// Posts an entry. Returns its number and the new balance.
@@ -373,6 +378,7 @@ impl Books {
         facts: Facts,
     ) -> Option<Box<Booking>> {
         let current = self.treatment.clone()?;
+        let (gateway, reverses) = (facts.gateway.clone(), facts.reverses);
         let Facts { treatment, creditor, product, call, customer, corrects, invoice, value_date, .. } = facts;
         let original =
             corrects.as_ref().and_then(|one| self.treatment_of_corrected(common, tenant, one, &current));
@@ -380,7 +386,10 @@ impl Books {
         let of_call = corrects.as_ref().and_then(|charge| charge.call).map(|(kind, _)| kind);
         let product = product.or(of_call).or_else(|| entry.product());
         if let Some(kind) = product.filter(|_| treatment.is_invoiced()) {
-            self.add_charge(common, tenant, &treatment, kind, entry.amount.negated());
+            match reverses.filter(|_| entry.amount > Money(0)) {
+                Some(_) => self.remove_charge(&treatment, kind, entry.amount),
+                None => self.add_charge(common, tenant, &treatment, kind, entry.amount.negated()),
+            }
         }
         let creditor = creditor.unwrap_or_else(|| self.claims.creditor_of(&treatment.issuer));
         let (reseller, other_balances) = (creditor.reseller, self.claims.add(&creditor, entry.amount));
@@ -394,6 +403,8 @@ impl Books {
             reseller,
             other_balances,
             value_date,
+            gateway,
+            reverses,
             ..Booking::default()
         }))
     }

@@ -1,11 +1,11 @@
-//! One-off charges, write-offs, and refunds of calls.
+//! One-off charges, write-offs, refunds of calls, and reversals.
 
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::ledger::Facts;
 use super::money::Money;
-use super::{Account, Billing, ChargeKind, Corrected, EntryKind, NewEntry};
+use super::{Account, Billing, ChargeKind, Corrected, EntryKind, LedgerEntry, NewEntry};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_non_blank_len, excerpt, invalid};
 use crate::config::Common;
@@ -53,6 +53,9 @@ pub enum LedgerAction {
         #[n(4)]
         corrects: Corrected,
     },
+    /// Undoes one of the account's entries, for this reason.
+    #[n(4, since = 7)]
+    Reverse(#[n(1)] Box<LedgerEntry>, #[n(2)] String),
 }
 
 impl LedgerAction {
@@ -74,6 +77,10 @@ impl LedgerAction {
                     NewEntry { cdr: cdr.clone(), ..NewEntry::of(EntryKind::Refund, *amount, reason.clone()) };
                 state.post_manual_entry(step, tenant, &entry, Some(corrects.clone()))
             }
+            LedgerAction::Reverse(entry, reason) if entry.tenant == tenant => {
+                super::reversal::reverse(state, step, entry, reason)
+            }
+            LedgerAction::Reverse(entry, _) => Err(Refusal::NoSuch(format!("entry {}", entry.number))),
         }
     }
 }
@@ -129,7 +136,9 @@ fn write_off(
         .push(Publication::Audit(format!("write off {amount} of account {}", state.tenant_name(tenant))));
     state.billing.add_goodwill(tenant, amount);
     let settled = if invoice.is_empty() { state.billing.take_covered(&state.common, tenant) } else { amount };
-    state.use_credit(step, tenant, invoice, settled);
+    Billing::noting_bad_debts(state, (tenant, number), |state| {
+        state.use_credit(step, tenant, invoice, settled)
+    });
     Ok(Reply::Entered(number, balance))
 }
 

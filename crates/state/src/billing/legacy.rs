@@ -67,6 +67,11 @@ crate::before_version! { 6:
     pub(crate) fn infers_termination;
 }
 
+crate::before_version! { 7:
+    /// A write-off stays, although its invoice is paid later.
+    pub(super) fn keeps_bad_debts;
+}
+
 /// Before 6, an account cannot open with more debt than its credit limit, as an exported one may have.
 pub(super) fn limits_opening_debt(version: u16) -> bool {
     version < 6

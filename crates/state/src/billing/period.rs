@@ -60,6 +60,12 @@ pub struct Books {
     /// The calls and SMS that can still be refunded, for each invoice that has a credit note.
     #[n(15, since = 6)]
     pub(super) usage_left: OrdMap<String, Vec<UsageRest>>,
+    /// The part of each entry that is reversed.
+    #[n(16, since = 7)]
+    pub(super) reversed: OrdMap<u64, Money>,
+    /// The part of an invoice that a write-off has given up, by the invoice and the write-off's entry.
+    #[n(17, since = 7)]
+    pub(super) bad_debts: OrdMap<(String, u64), Money>,
 }
 
 /// The sums of charges that await their invoice.
@@ -204,6 +210,24 @@ impl Books {
         }
         *sums = sums.plus(Unbilled { debits: cost.plus(credits), credits, added_tax, ..Unbilled::default() });
         self.added_tax = self.added_tax.plus(added_tax);
+    }
+
+    /// Takes a charge out of the running period. Unlike a refund, that settles no invoice.
+    pub(super) fn remove_charge(&mut self, treatment: &Treatment, kind: ChargeKind, cost: Money) {
+        let (debits, added_tax) = (cost.negated(), treatment.added_tax(kind, cost).negated());
+        let sums = self.unbilled.entry(treatment.issuer.clone()).or_default();
+        *sums = sums.plus(Unbilled { debits, added_tax, ..Unbilled::default() });
+        self.added_tax = self.added_tax.plus(added_tax);
+    }
+
+    /// Whether an entry is in the running period.
+    pub(super) fn is_running(&self, entry: u64) -> bool {
+        entry > self.closed_entries
+    }
+
+    /// Whether all of an entry is reversed.
+    pub fn is_reversed(&self, entry: &super::LedgerEntry) -> bool {
+        self.reversed.get(&entry.number) == Some(&entry.entry.amount)
     }
 
     /// An issuer's debits in the running period.

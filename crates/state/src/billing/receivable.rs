@@ -287,6 +287,28 @@ impl Billing {
         rest
     }
 
+    /// Makes up to `most` of one invoice unpaid again, unless the balance still covers it. Returns the rest.
+    pub(crate) fn reopen_invoice(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        number: &str,
+        most: Money,
+    ) -> Money {
+        let invoice = common.find::<Invoice>(TenantId::PROVIDER, number).filter(|one| one.tenant == tenant);
+        let Some((invoice, due)) = invoice.and_then(|one| Some((one, one.due?))) else { return most };
+        let key = (tenant, number.to_owned());
+        let fresh = Receivable { open: Money(0), due: due.max(common.time), attempts: u32::MAX };
+        let known = self.receivables.get(&key).copied().unwrap_or(fresh);
+        let uncovered = self.debt(common, tenant).minus(self.total_open(tenant));
+        let more = self.collectable(common, invoice).minus(known.open).min(most).min(uncovered);
+        if more <= Money(0) {
+            return most;
+        }
+        self.receivables.insert(key, Receivable { open: known.open.plus(more), ..known });
+        most.minus(more)
+    }
+
     /// Reopens the latest invoices after a payment was reversed, unless the balance still covers them.
     pub(crate) fn reopen_invoices(&mut self, common: &Common, tenant: TenantId, reversed: Money) {
         let before = self.total_open(tenant);

@@ -1,8 +1,12 @@
-//! The incoming transfers of imported bank statements. Each is kept, so that a later import recognises it.
+//! The lines of imported bank statements. Each is kept, so that a later import recognises it.
 //!
-//! The provider and each reseller have their own. A transfer changes a balance only through a payment.
+//! The provider and each reseller have their own. A line changes a tenant's balance only through a payment.
 
-use std::sync::Arc;
+mod account;
+mod actions;
+mod books;
+pub(crate) mod differences;
+mod line;
 
 use jiff::Timestamp;
 use jiff::civil::Date;
@@ -10,15 +14,16 @@ use jiff::tz::TimeZone;
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
-use super::payment::start::start_payment;
-use super::{Commerce, NewPayment, Payment, PaymentMethod};
-use crate::apply::{ApplyStep, Publication};
-use crate::billing::legacy::ignores_payees;
+use super::{Commerce, Payment};
+use crate::billing::Day;
 use crate::billing::money::Money;
-use crate::bounds::{ACTION_MAX, DAY_MS, check_len, invalid};
+use crate::bounds::{ACTION_MAX, DAY_MS, check_len, excerpt, invalid};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
-use crate::tables::State;
+pub use account::{AccountChoice, BankAccount, is_same_account};
+pub use books::{AccountBooks, BankBooks, BankDay, BankPosting, Place};
+pub use differences::differences;
+pub use line::Purpose;
 
 /// An older transfer is forgotten unless it is unassigned, and so cannot be imported.
 pub const KEPT_DAYS: u64 = 400;
@@ -32,13 +37,28 @@ pub const PARTS_MAX: usize = 24;
 pub const NAME_MAX: usize = ACTION_MAX / 2;
 /// The longest remittance information, in bytes.
 pub const TEXT_MAX: usize = 512;
-const OF_PROVIDER_MAX: u32 = 1_000_000;
-const OF_RESELLER_MAX: u32 = 50_000;
+
+/// Precedes the date in the key of an outgoing line, so that those have their own numbers and follow all others.
+pub const OUTGOING: &str = "out-";
 
 /// The owner of the bank account, the booking date, and the transfer's number within that day, from 1.
 pub type TransferKey = (TenantId, String, u32);
 
-/// An incoming transfer as the bank states it.
+pub fn is_outgoing((_, date, _): &TransferKey) -> bool {
+    date.starts_with(OUTGOING)
+}
+
+/// The ID by which staff know a line.
+pub fn id_of((_, date, number): &TransferKey) -> String {
+    format!("{date}-{number}")
+}
+
+/// What a line adds to the bank's balance.
+pub fn signed(key: &TransferKey, amount: Money) -> Money {
+    if is_outgoing(key) { amount.negated() } else { amount }
+}
+
+/// A line as the bank states it. The amount is positive in both directions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct BankCredit {
     /// The booking date, such as `2026-01-15`.
@@ -77,6 +97,20 @@ pub struct BankTransfer {
     /// A debit of its statement takes it back. Only an unassigned transfer keeps this mark.
     #[n(4, since = 6)]
     pub is_reversed: bool,
+    /// The ID of the account's books. They are unknown for a line from before version 7, or from another cluster.
+    #[n(5, since = 7)]
+    pub account: u64,
+    #[n(6, since = 7)]
+    pub purpose: Option<Purpose>,
+    /// Staff have decided about it, so no import or payment changes its purpose.
+    #[n(7, since = 7)]
+    pub is_manual: bool,
+    /// An earlier file had a line of that day and amount, which this line's file lacks.
+    #[n(8, since = 7)]
+    pub may_be_duplicate: bool,
+    /// The day of the refund that has taken its payments back. A new assignment counts from then.
+    #[n(9, since = 7)]
+    pub free_from: Option<Day>,
 }
 
 /// The part of a transfer that becomes one payment.
@@ -92,7 +126,7 @@ pub struct TransferPart {
 }
 
 /// A transfer that no earlier import had.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct NewTransfer {
     /// It must follow the day's last number, so a repeated or concurrent import is refused.
     #[n(1)]
@@ -104,6 +138,46 @@ pub struct NewTransfer {
     pub parts: Vec<TransferPart>,
     #[n(4, since = 6)]
     pub is_reversed: bool,
+    #[n(5, since = 7)]
+    pub is_outgoing: bool,
+    #[n(6, since = 7)]
+    pub purpose: Option<Purpose>,
+    #[n(7, since = 7)]
+    pub may_be_duplicate: bool,
+}
+
+impl NewTransfer {
+    pub fn key(&self, owner: TenantId) -> TransferKey {
+        (owner, format!("{}{}", if self.is_outgoing { OUTGOING } else { "" }, self.credit.date), self.number)
+    }
+}
+
+/// A part of one account's statement.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct StatementPart {
+    #[n(1)]
+    pub account: AccountChoice,
+    #[n(2)]
+    pub lines: Vec<NewTransfer>,
+    /// The dates and numbers of its stored lines that are in no books yet.
+    #[n(3)]
+    pub unbooked: Vec<(String, u32)>,
+    /// The balances at the ends of days. `None` removes one.
+    #[n(4)]
+    pub balances: Vec<(Day, Option<Money>)>,
+}
+
+/// The reason why a line gets a purpose.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub enum Decider {
+    /// Tandem has found the line's payment. It changes nothing that staff have decided.
+    #[n(1)]
+    Match,
+    #[n(2)]
+    Staff,
+    /// Staff have ignored the line.
+    #[n(3)]
+    Ignored,
 }
 
 /// A command about the transfers of one owner. A transfer is named by its date and number.
@@ -115,6 +189,17 @@ pub enum BankAction {
     Assign(#[n(1)] String, #[n(2)] u32, #[n(3)] Vec<TransferPart>),
     #[n(3)]
     Ignore(#[n(1)] String, #[n(2)] u32),
+    /// Takes the place of `Import`, whose lines are in no books until a later command touches them.
+    #[n(4, since = 7)]
+    Statement(#[n(1)] Box<StatementPart>),
+    #[n(5, since = 7)]
+    Classify(#[n(1)] String, #[n(2)] u32, #[n(3)] Purpose, #[n(4)] Decider),
+    /// Undoes an assignment or a purpose.
+    #[n(6, since = 7)]
+    Unassign(#[n(1)] String, #[n(2)] u32),
+    /// Notes that a debit of a later statement takes the transfer back.
+    #[n(7, since = 7)]
+    MarkReversed(#[n(1)] String, #[n(2)] u32),
 }
 
 /// The first and the last booking date that an import accepts.
@@ -160,12 +245,21 @@ impl BankCredit {
 
 impl BankTransfer {
     pub fn is_unassigned(&self) -> bool {
-        self.payments.is_empty() && !self.is_ignored
+        self.payments.is_empty() && !self.is_ignored && self.purpose.is_none()
     }
 }
 
 impl Commerce {
-    /// An owner's transfers, oldest first.
+    /// An owner's outgoing lines, oldest first.
+    pub fn debits_of(
+        &self,
+        owner: TenantId,
+    ) -> impl DoubleEndedIterator<Item = (&TransferKey, &BankTransfer)> {
+        let rows = self.transfers.range((owner, OUTGOING.to_owned(), 0)..(owner, format!("{OUTGOING}A"), 0));
+        rows.map(|(key, one)| (key, &**one))
+    }
+
+    /// An owner's incoming transfers, oldest first.
     pub fn transfers_of(
         &self,
         owner: TenantId,
@@ -192,7 +286,8 @@ impl Commerce {
     }
 
     fn forget_transfers_before(&mut self, owner: TenantId, first: &str) {
-        let old = self.transfers_of(owner).take_while(|((_, date, _), _)| date.as_str() < first);
+        let is_old = |(_, one): &(&TransferKey, &BankTransfer)| one.credit.date.as_str() < first;
+        let old = self.transfers_of(owner).take_while(is_old).chain(self.debits_of(owner).take_while(is_old));
         let done: Vec<TransferKey> =
             old.filter(|(_, one)| !one.is_unassigned()).map(|(key, _)| key.clone()).collect();
         for key in done {
@@ -200,139 +295,20 @@ impl Commerce {
         }
     }
 
+    fn known_transfer(&self, key: &TransferKey) -> Result<&BankTransfer, Refusal> {
+        let unknown = || Refusal::NoSuch(format!("bank transfer {}-{}", excerpt(&key.1), key.2));
+        self.transfers.get(key).map(|one| &**one).ok_or_else(unknown)
+    }
+
     fn unbooked_transfer(&self, key: &TransferKey) -> Result<BankCredit, Refusal> {
-        let unknown = || Refusal::NoSuch(format!("bank transfer {}-{}", key.1, key.2));
-        let transfer = self.transfers.get(key).ok_or_else(unknown)?;
+        let transfer = self.known_transfer(key)?;
         if self.is_booked(transfer) {
             return Err(Refusal::Conflict(reason!(
                 WrongState,
-                "the transfer is booked; refund its payments first"
+                "the transfer is booked; unassign it first",
+                was = "the transfer is booked; refund its payments first"
             )));
         }
         Ok(transfer.credit.clone())
     }
-}
-
-impl BankAction {
-    pub(super) fn apply(
-        &self,
-        state: &mut State,
-        step: &mut ApplyStep<'_>,
-        owner: TenantId,
-    ) -> Result<(), Refusal> {
-        if owner != TenantId::PROVIDER {
-            state.known_tenant(owner)?;
-        }
-        let audit = match self {
-            BankAction::Import(transfers) => {
-                import(state, step, owner, transfers)?;
-                format!("import {} bank transfers", transfers.len())
-            }
-            BankAction::Assign(date, number, parts) => {
-                check_date("date", date)?;
-                let key = (owner, date.clone(), *number);
-                let credit = state.commerce.unbooked_transfer(&key)?;
-                assign(state, step, key, credit, parts)?;
-                format!("assign bank transfer {date}-{number}")
-            }
-            BankAction::Ignore(date, number) => {
-                check_date("date", date)?;
-                let key = (owner, date.clone(), *number);
-                let credit = state.commerce.unbooked_transfer(&key)?;
-                let ignored = BankTransfer { credit, is_ignored: true, ..BankTransfer::default() };
-                state.commerce.transfers.insert(key, Arc::new(ignored));
-                format!("ignore bank transfer {date}-{number}")
-            }
-        };
-        step.effects.push(Publication::Audit(audit));
-        Ok(())
-    }
-}
-
-fn import(
-    state: &mut State,
-    step: &mut ApplyStep<'_>,
-    owner: TenantId,
-    transfers: &[NewTransfer],
-) -> Result<(), Refusal> {
-    if transfers.len() > IMPORTED_MAX {
-        return Err(invalid(
-            "transfers",
-            reason!(BadList as at_most(most = IMPORTED_MAX), "are more than {IMPORTED_MAX}"),
-        ));
-    }
-    let dates = importable_dates(step.now);
-    state.commerce.forget_transfers_before(owner, &dates.0);
-    let limit = if owner == TenantId::PROVIDER { OF_PROVIDER_MAX } else { OF_RESELLER_MAX };
-    // Counting an owner's rows takes time, and is needless while all owners together have fewer.
-    let is_over = |kept: usize| kept + transfers.len() > limit as usize;
-    if is_over(state.commerce.transfers.len()) && is_over(state.commerce.transfers_of(owner).count()) {
-        return Err(Refusal::LimitReached { name: "imported bank transfers".to_owned(), limit });
-    }
-    for NewTransfer { number, credit, parts, is_reversed } in transfers {
-        credit.check(&dates)?;
-        let last = state.commerce.transfers_on(owner, &credit.date).next_back().map_or(0, |(last, _)| last);
-        if last.checked_add(1) != Some(*number) {
-            return Err(Refusal::Conflict(reason!(
-                Duplicate,
-                "another import has added transfers of the same day; import the file again"
-            )));
-        }
-        let key = (owner, credit.date.clone(), *number);
-        if parts.is_empty() {
-            let transfer =
-                BankTransfer { credit: credit.clone(), is_reversed: *is_reversed, ..BankTransfer::default() };
-            state.commerce.transfers.insert(key, Arc::new(transfer));
-        } else {
-            assign(state, step, key, credit.clone(), parts)?;
-        }
-    }
-    Ok(())
-}
-
-/// Books a payment for each part, and stores the transfer.
-fn assign(
-    state: &mut State,
-    step: &mut ApplyStep<'_>,
-    key: TransferKey,
-    credit: BankCredit,
-    parts: &[TransferPart],
-) -> Result<(), Refusal> {
-    let sum = parts.iter().fold(Money(0), |sum, part| sum.plus(part.amount));
-    if parts.len() > PARTS_MAX || sum != credit.amount {
-        return Err(invalid(
-            "parts",
-            reason!(Mismatch, "must be at most {PARTS_MAX}, and add up to {}", credit.amount),
-        ));
-    }
-    let mut payments = Vec::new();
-    for TransferPart { tenant, invoice, amount } in parts {
-        if key.0 != TenantId::PROVIDER && state.reseller(*tenant) != Some(key.0) {
-            return Err(Refusal::NoTenant(tenant.to_string()));
-        }
-        if state.known_tenant(*tenant)?.currency != credit.currency {
-            return Err(invalid(
-                "tenant",
-                reason!(CurrencyMismatch, "has another currency than the transfer"),
-            ));
-        }
-        // Only one of a tenant's payments can have a reference, although parts share it and some banks reuse it.
-        let is_taken =
-            state.commerce.payment_with_reference(&state.common, *tenant, &credit.reference).is_some();
-        let request = NewPayment {
-            method: PaymentMethod::BankTransfer,
-            amount: *amount,
-            invoice: invoice.clone(),
-            reference: if is_taken { String::new() } else { credit.reference.clone() },
-            value_date: credit.value_date.clone(),
-            statement: credit.date.parse().ok().filter(|_| !ignores_payees(state)).map(|date| (key.0, date)),
-            ..NewPayment::default()
-        };
-        payments.push((*tenant, start_payment(state, step, *tenant, &request)?));
-    }
-    state
-        .commerce
-        .transfers
-        .insert(key, Arc::new(BankTransfer { credit, payments, ..BankTransfer::default() }));
-    Ok(())
 }

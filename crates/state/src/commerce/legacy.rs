@@ -10,6 +10,11 @@ use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
+crate::before_version! { 7:
+    /// Bank accounts have no books, and a card payment does not name its gateway in the ledger.
+    pub fn predates_bank_books;
+}
+
 crate::before_version! { 6:
     /// A tenant's oldest payment makes room for a new one, even if it was paid.
     pub(super) fn drops_paid_payments;

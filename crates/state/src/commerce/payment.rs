@@ -6,6 +6,7 @@ pub(super) mod book;
 pub(crate) mod gateway;
 mod sealed;
 pub(super) mod start;
+pub(crate) mod undo;
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -128,6 +129,15 @@ pub struct Payment {
     /// The books that have the money. `None` until it has arrived, and before version 6.
     #[n(18, since = 6)]
     pub creditor: Option<crate::billing::Creditor>,
+    /// The accounting date of its entry. `None` before version 7.
+    #[n(19, since = 7)]
+    pub booked_on: Option<crate::billing::Day>,
+    /// For a bank transfer: the ID of its line on a statement, once that is known.
+    #[n(20, since = 7)]
+    pub statement_line: String,
+    /// For a bank transfer: the part of its refunds that awaits no outgoing line.
+    #[n(21, since = 7)]
+    pub refunds_on_statement: Money,
 }
 
 /// A refund of a payment.

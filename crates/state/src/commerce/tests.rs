@@ -11,6 +11,7 @@ mod payments;
 mod plans;
 mod ports;
 mod random;
+mod reversals;
 mod sealed;
 mod shipments;
 

@@ -103,6 +103,9 @@ pub enum Topic {
     ServiceRestored,
     #[n(89, since = 5)]
     OrderShipped(#[n(1)] u64),
+    /// A bank transfer was booked by mistake.
+    #[n(90, since = 7)]
+    PaymentCancelled(#[n(1)] u64),
 }
 
 impl Commerce {

@@ -335,12 +335,7 @@ fn ledger() -> Vec<Command> {
         }])
         .into(),
         Action::AcknowledgeInvoiceFault("east00000001".into()).into(),
-        bank(BankAction::Import(vec![NewTransfer {
-            number: 1,
-            credit,
-            parts: Vec::new(),
-            is_reversed: false,
-        }])),
+        bank(BankAction::Import(vec![NewTransfer { number: 1, credit, ..NewTransfer::default() }])),
         bank(BankAction::Ignore(date(), 1)),
         bank(BankAction::Assign(
             date(),

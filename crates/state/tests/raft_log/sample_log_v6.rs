@@ -109,7 +109,7 @@ fn books() -> impl Iterator<Item = Command> {
         currency: "GBP".into(),
         ..BankCredit::default()
     };
-    let reversed = NewTransfer { number: 1, credit, parts: Vec::new(), is_reversed: true };
+    let reversed = NewTransfer { number: 1, credit, is_reversed: true, ..NewTransfer::default() };
     let close = |until| Action::CloseBooks(TenantId::PROVIDER, String::new(), Day(until));
     let import = Action::Bank(TenantId::PROVIDER, BankAction::Import(vec![reversed]));
     [close(1), close(0), import].into_iter().map(Command::from)

@@ -70,6 +70,41 @@ fn phones() -> Vec<Proposal> {
     changes.into_iter().zip(950..).map(by_operator).collect()
 }
 
+/// A statement's lines enter the books of a named account, and staff classify one of them again.
+fn bank() -> Vec<Proposal> {
+    use tandem_state::TenantId;
+    use tandem_state::billing::Day;
+    use tandem_state::billing::money::Money;
+    use tandem_state::commerce::Action;
+    use tandem_state::commerce::bank::*;
+    let (name, currency, date) = (|| "main".to_owned(), || "GBP".to_owned(), || "1970-01-01".to_owned());
+    let credit = BankCredit {
+        date: date(),
+        value_date: date(),
+        amount: Money(5_000_000),
+        currency: currency(),
+        ..Default::default()
+    };
+    let line = NewTransfer { number: 1, credit, may_be_duplicate: true, ..NewTransfer::default() };
+    let part = StatementPart {
+        account: AccountChoice { name: name(), currency: currency(), ..AccountChoice::default() },
+        lines: vec![NewTransfer { is_outgoing: true, purpose: Some(Purpose::Fee), ..line.clone() }, line],
+        unbooked: Vec::new(),
+        balances: vec![(Day(0), Some(Money(9_000_000)))],
+    };
+    let account = BankAccount { name: name(), currency: currency(), ..BankAccount::default() };
+    let named = Command::Configure { changes: vec![tandem_state::config::ConfigChange::put("", account)] };
+    let actions = [
+        BankAction::Statement(Box::new(part)),
+        BankAction::Classify(date(), 1, Purpose::Duplicate, Decider::Ignored),
+        BankAction::Unassign(date(), 1),
+        BankAction::MarkReversed(date(), 1),
+    ];
+    let commands =
+        [named].into_iter().chain(actions.map(|action| Action::Bank(TenantId::PROVIDER, action).into()));
+    commands.zip(970..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
+}
+
 fn commands() -> Vec<Command> {
     let test = |action| IntegrationAction::TrunkTest("carrier".into(), Box::new(action)).into();
     let order = TestOrder { did: "+442079460199".into(), ..TestOrder::default() };
@@ -80,6 +115,10 @@ fn commands() -> Vec<Command> {
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
-    let own = commands().into_iter().zip(7..).map(one).chain([at(2_900, call_centre()), at(2_950, phones())]);
+    let own = commands().into_iter().zip(7..).map(one).chain([
+        at(2_900, call_centre()),
+        at(2_950, phones()),
+        at(2_970, bank()),
+    ]);
     [genesis(), at(2_000, raise())].into_iter().chain(own).collect()
 }

@@ -76,6 +76,7 @@ served! {
     NumberRange: read Operator, write Operator, body JSON;
     NumberSupplier: read Operator, write Operator, body JSON;
     ObjectStore: read Operator, write Operator, body JSON;
+    BankAccount: read Operator, write Operator, body JSON;
     PaymentGateway: read Operator, write Operator, body JSON;
     PhoneOverride: read Operator, write Operator, body JSON;
     Plan: read Reseller, write Reseller, body JSON;

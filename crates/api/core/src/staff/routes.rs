@@ -23,9 +23,9 @@ const READ_BY_SUPPORT: &str = "alerts/history bans calls changes cluster denied-
 /// Lists whose items are audio.
 const LISTED_BY_SUPPORT: &str = "prompt-sets T/objects";
 
-const READ_BY_BILLING: &str = "bank-transfers closed-periods dunning-policies exchange-rates issuers \
-    journal payments rate-decks rate-decks/*/rates rate-decks/*/versions reports/balances reports/inventory \
-    reports/receivables reports/sales reports/tax T/billing-details T/invoice-preview T/invoice-preview/pdf \
+const READ_BY_BILLING: &str = "bank-accounts bank-balances bank-transfers closed-periods dunning-policies \
+    exchange-rates issuers journal payments rate-decks rate-decks/*/rates rate-decks/*/versions reports/balances \
+    reports/inventory reports/receivables reports/sales reports/tax T/billing-details T/invoice-preview T/invoice-preview/pdf \
     T/invoices/*/ubl T/payment-settings T/payments T/prices";
 
 /// [`super::check_change`] limits the fields.
@@ -36,6 +36,7 @@ const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blockli
 const DELETED_BY_SUPPORT: &str = "bans/* line-tests/* T/queues/*/agents/*";
 
 const WRITTEN_BY_BILLING: &str = "bank-statements bank-transfers/*/assign bank-transfers/*/ignore \
+    bank-accounts/* bank-balances bank-transfers/*/classify bank-transfers/*/unassign T/ledger/*/reverse \
     closed-periods exchange-rates/* invoices/*/acknowledge-fault plans/* rate-decks/* rate-decks/*/versions \
     T/bank-transfers T/billing-details T/charges T/invoices/*/credit-note-preview T/invoices/*/credit-notes \
     T/ledger T/payments/*/refunds T/prices/* T/quote T/rerate T/standing/postpone-dunning T/write-offs";

@@ -2,10 +2,12 @@
 //!
 //! A request only commits a payment. A job on the leader talks to the gateway, and the response waits a while for it.
 
+mod balances;
 mod bank;
 mod sealed;
 mod settings;
 mod staff;
+mod statements;
 mod webhook;
 
 use std::sync::Arc;
@@ -36,7 +38,9 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(create), Access::PAYER, BodyLimit::JSON, ListKind::No);
     table.route(handler!(cancel), Access::PAYER, BodyLimit::None, ListKind::No);
+    statements::add_to(table);
     bank::add_to(table);
+    balances::add_to(table);
     settings::add_to(table);
     staff::add_to(table);
     webhook::add_to(table);

@@ -14,7 +14,7 @@ const LEGAL_FORMS: [&str; 30] = [
 const SHORTENED_MIN: usize = 12;
 
 /// The words that tell a name from others.
-fn words(name: &str) -> Vec<String> {
+pub(super) fn words(name: &str) -> Vec<String> {
     let folded = fold(name).replace(['.', '\''], "");
     let all = folded.split(|c: char| !c.is_alphanumeric());
     // Banks write ü as ue, or as u.
@@ -22,7 +22,7 @@ fn words(name: &str) -> Vec<String> {
     all.filter(|word| !word.is_empty() && !LEGAL_FORMS.contains(word)).map(plain).collect()
 }
 
-fn names_of(tenant: &Tenant) -> impl Iterator<Item = Vec<String>> {
+pub(super) fn names_of(tenant: &Tenant) -> impl Iterator<Item = Vec<String>> {
     let invoiced = tenant.account.as_ref().and_then(|terms| terms.invoices.as_ref()?.address.first());
     let all = invoiced.into_iter().chain(&tenant.display_name).chain([&tenant.name]);
     all.map(|name| words(name)).filter(|name| !name.is_empty())

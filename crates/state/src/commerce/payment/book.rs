@@ -224,11 +224,17 @@ pub(crate) fn report_payment(
 }
 
 /// Stores a payment, and books the change in its effect on the balance.
-pub(super) fn store_payment(
+pub(super) fn store_payment(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId, payment: Payment) {
+    store_dated_payment(state, step, tenant, payment, None);
+}
+
+/// Like [`store_payment`]. A reversal or its undoing counts on the day `corrected`, if there is one.
+pub(super) fn store_dated_payment(
     state: &mut State,
     step: &mut ApplyStep<'_>,
     tenant: TenantId,
     mut payment: Payment,
+    corrected: Option<Day>,
 ) {
     let (id, stage, amount) = (payment.id, payment.state, payment.request.amount);
     let former = state.commerce.payment(tenant, id).map(|former| (former.state, former.credit()));
@@ -251,14 +257,22 @@ pub(super) fn store_payment(
         let entry = NewEntry::of(EntryKind::TopUp, amount, reason.trim_end().to_owned());
         let receipt = receipt_of(state, tenant, &payment);
         let date = receipt.date;
+        state.billing.recover_bad_debt(&state.common, step, (tenant, receipt.invoice), (date, amount));
         let creditor = state.billing.book_payment(&state.common, step, tenant, entry, receipt);
-        payment = Arc::new(Payment { creditor, ..Payment::clone(&payment) });
+        let booked_on = date.unwrap_or_else(|| state.billing.issuers_day_at(tenant, step.now));
+        let booked_on = Some(booked_on).filter(|_| !legacy::predates_bank_books(state));
+        payment = Arc::new(Payment { creditor, booked_on, ..Payment::clone(&payment) });
         state.commerce.payments.insert((tenant, id), Arc::clone(&payment));
         state.commerce.queue_mail(&state.common, &mut state.outbox, step, tenant, Topic::PaymentReceived(id));
         state.use_dated_credit(step, tenant, (&payment.request.invoice, amount, date));
         credited = amount;
     }
-    book_reversal(state, step, tenant, &payment, payment.credit().minus(credited));
+    book_reversal(state, step, tenant, &payment, (corrected, payment.credit().minus(credited)));
+}
+
+/// The gateway that a payment's entries name.
+fn gateway_of<'a>(state: &State, payment: &'a Payment) -> &'a str {
+    if legacy::predates_bank_books(state) { "" } else { &payment.gateway }
 }
 
 fn receipt_of<'a>(state: &State, tenant: TenantId, payment: &'a Payment) -> Receipt<'a> {
@@ -268,7 +282,7 @@ fn receipt_of<'a>(state: &State, tenant: TenantId, payment: &'a Payment) -> Rece
     let seller =
         gateway.map(|one| state.tenant_by_name(&one.reseller).map_or(TenantId::PROVIDER, |(id, _)| id));
     let date = state.billing.date_of_receipt(&state.common, tenant, booked.or(value_date.parse().ok()));
-    Receipt { invoice, value_date, date, payee: owner.or(seller) }
+    Receipt { invoice, value_date, date, payee: owner.or(seller), gateway: gateway_of(state, payment) }
 }
 
 /// Books a refund or chargeback, or with a positive `change` its undoing.
@@ -277,21 +291,26 @@ fn book_reversal(
     step: &mut ApplyStep<'_>,
     tenant: TenantId,
     payment: &Payment,
-    change: Money,
+    (date, change): (Option<Day>, Money),
 ) {
     if change.is_zero() {
         return;
     }
+    let is_cancelled = payment.state == PaymentState::Cancelled;
     let cause = if payment.disputes.is_empty() { "refund" } else { "dispute" };
+    let cause = if is_cancelled { "cancellation" } else { cause };
     let reason =
         format!("{cause} of payment {}{}", payment.id, if change > Money(0) { " undone" } else { "" });
     let entry = NewEntry::of(EntryKind::PaymentReversal, change, reason);
-    state.billing.book_reversal(&state.common, step, tenant, entry, payment.creditor.as_ref());
+    let facts = (payment.creditor.as_ref(), date, gateway_of(state, payment));
+    state.billing.book_reversal(&state.common, step, tenant, entry, facts);
     step.commerce_event(tenant, CommerceEvent::PaymentReversed { id: payment.id, amount: change.negated() });
     if change > Money(0) {
-        state.use_credit(step, tenant, &payment.request.invoice, change);
+        state.use_dated_credit(step, tenant, (&payment.request.invoice, change, date));
     } else {
-        state.billing.reopen_invoices(&state.common, tenant, change.negated());
-        state.billing.follow_receivables(&state.common, step, tenant, None);
+        let named = if is_cancelled { payment.request.invoice.as_str() } else { "" };
+        let rest = state.billing.reopen_invoice(&state.common, tenant, named, change.negated());
+        state.billing.reopen_invoices(&state.common, tenant, rest);
+        state.billing.follow_receivables(&state.common, step, tenant, date);
     }
 }

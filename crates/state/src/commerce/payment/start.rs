@@ -21,7 +21,7 @@ use crate::tables::State;
 const AMOUNT_MAX: Money = Money(1_000_000_000_000_000);
 pub(super) const REFUNDS_MAX: usize = 50;
 
-fn check_amount(field: &str, amount: Money, currency: &str) -> Result<(), Refusal> {
+pub(crate) fn check_amount(field: &str, amount: Money, currency: &str) -> Result<(), Refusal> {
     if amount <= Money(0) || amount > AMOUNT_MAX {
         return Err(invalid(
             field,
@@ -266,6 +266,9 @@ pub(super) fn create_payment(
         disputes: Vec::new(),
         saved_card,
         creditor: None,
+        booked_on: None,
+        statement_line: String::new(),
+        refunds_on_statement: Money(0),
     };
     if is_transfer {
         store_payment(state, step, tenant, Payment { state: PaymentState::Succeeded, ..payment });

@@ -1,6 +1,7 @@
 //! Tests of imported bank transfers.
 
 use super::*;
+use crate::billing::Day;
 use crate::commerce::bank::*;
 
 fn shop() -> Shop {
@@ -32,7 +33,7 @@ fn import(
         reference: "4711".into(),
         ..BankCredit::default()
     };
-    let transfer = NewTransfer { number, credit, parts, is_reversed: false };
+    let transfer = NewTransfer { number, credit, parts, ..NewTransfer::default() };
     shop.run(Action::Bank(owner, BankAction::Import(vec![transfer])).into())
 }
 
@@ -68,6 +69,37 @@ fn a_transfer_is_assigned_in_full_and_again_only_after_a_refund() {
     .unwrap();
     shop.run(assign(vec![part(PARTNER, "2"), part(RESOLD, "3")])).unwrap();
     assert_eq!([ACME, PARTNER, RESOLD].map(|tenant| shop.balance(tenant)), ["10.00", "12.00", "13.00"]);
+}
+
+#[test]
+fn a_line_from_before_the_books_enters_them_once_when_a_statement_or_staff_touch_it() {
+    let mut shop = shop();
+    let (date, owner) = (today(&shop), TenantId::PROVIDER);
+    import(&mut shop, owner, (&date, 1), vec![part(ACME, "5")]).unwrap();
+    import(&mut shop, owner, (&date, 2), Vec::new()).unwrap();
+    import(&mut shop, owner, (&date, 3), Vec::new()).unwrap();
+    shop.state.common.apply_version = 7;
+    let balances = |shop: &Shop| {
+        let (bank, suspense) =
+            shop.state.commerce.bank_books_of(owner).next().unwrap().1.balances_before(Day(9_999));
+        [bank, suspense].map(|sum| sum.to_string())
+    };
+    shop.run(Action::Bank(owner, BankAction::Ignore(date.clone(), 2)).into()).unwrap();
+    assert_eq!(balances(&shop), ["5.00", "0.00"]);
+    let (account, _) = shop.state.commerce.bank_account_for(&shop.state, owner, ("", "GBP"));
+    let unbooked = Vec::from_iter((1..=3).map(|number| (date.clone(), number)));
+    let part = StatementPart { account, unbooked, ..StatementPart::default() };
+    for _ in 0..2 {
+        shop.run(Action::Bank(owner, BankAction::Statement(Box::new(part.clone()))).into()).unwrap();
+        assert_eq!(balances(&shop), ["15.00", "-5.00"]);
+    }
+    shop.run(Action::Bank(owner, BankAction::Unassign(date, 1)).into()).unwrap();
+    assert_eq!(
+        (balances(&shop), shop.balance(ACME)),
+        (["15.00", "-10.00"].map(String::from), "10.00".into())
+    );
+    assert_eq!(differences(&shop.state), [""; 0]);
+    shop.assert_snapshot_keeps_everything();
 }
 
 #[test]

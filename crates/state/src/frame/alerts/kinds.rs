@@ -128,6 +128,8 @@ kinds! {
         "A node has damaged data that it has not repaired",
     BooksDiffer "books_differ" "TandemBooksDiffer" Page 0 "books-differ"
         "Balances, invoices, ledger and CDRs do not agree",
+    BankDiffers "bank_differs" "TandemBankDiffers" Ticket 0 "books-differ"
+        "A bank account's balance in the books differs from its statement",
     ClusterForked "cluster_forked" "TandemTwoForks" Page 0 "quorum-lost"
         "Two survivors were forced apart, and both run",
     LostNodeServed "lost_node_served" "TandemLostNodeServed" Page 0 "quorum-lost"

@@ -35,6 +35,7 @@ pub use crate::callflows::callflow::Callflow;
 pub use crate::callflows::inner_network::{InnerNetwork, InnerPurpose};
 pub use crate::callflows::object::Object;
 pub use crate::calls::scheduled_call::{Callback, ScheduledCall, ScheduledTarget};
+pub use crate::commerce::bank::BankAccount;
 pub use crate::commerce::catalog::addon::Addon;
 pub use crate::commerce::catalog::handset::Handset;
 pub use crate::commerce::catalog::product::{Product, ProductKind};
@@ -172,6 +173,7 @@ macro_rules! for_each_provider_resource {
             34 handsets Handset since 3,
             35 redirect_services RedirectService since 3,
             36 payment_gateways PaymentGateway since 3,
+            74 bank_accounts BankAccount since 7,
             37 dunning_policies DunningPolicy since 3,
             38 signup_pages SignupPage since 3,
             46 sms_gateways SmsGateway since 4,
@@ -443,7 +445,7 @@ impl ValidationError {
 }
 
 /// Validates a resource name.
-pub(crate) fn check_name(field: &'static str, name: &str) -> Result<(), ValidationError> {
+pub fn check_name(field: &'static str, name: &str) -> Result<(), ValidationError> {
     let fits = |b: u8| b.is_ascii_alphanumeric() || b"._-".contains(&b);
     // `.` and `..` are special in URL paths.
     if (1..=NAME_MAX).contains(&name.len()) && name.bytes().all(fits) && name.bytes().any(|b| b != b'.') {

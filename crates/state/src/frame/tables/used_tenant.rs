@@ -129,6 +129,9 @@ fn fill_commerce(state: &mut State) {
         disputes: Vec::new(),
         saved_card: String::new(),
         creditor: None,
+        booked_on: None,
+        statement_line: String::new(),
+        refunds_on_statement: Money(0),
     };
     let closed = crate::commerce::PortNumber {
         number: "+442".into(),
@@ -238,6 +241,7 @@ fn held_resources() -> Vec<AnyResource> {
         of::<Issuer>(json!({"name": "own", "reseller": "acme", "address": ["Acme Ltd"]})),
         of::<Trunk>(json!({"name": "own", "tenant": "acme", "proxy": "sip:pbx.example"})),
         of::<PaymentGateway>(gateway),
+        of::<BankAccount>(json!({"name": "own", "reseller": "acme", "currency": "GBP"})),
         of::<SignupPage>(page),
     ]
 }

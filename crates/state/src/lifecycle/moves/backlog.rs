@@ -94,6 +94,7 @@ fn outdated_tenant<'a>(common: &'a Common, change: &ConfigChange) -> Option<&'a 
             AnyResource::Plan(one) => &one.reseller,
             AnyResource::RateDeck(one) => &one.reseller,
             AnyResource::PaymentGateway(one) => &one.reseller,
+            AnyResource::BankAccount(one) => &one.reseller,
             AnyResource::SignupPage(one) => &one.reseller,
             AnyResource::Trunk(one) => one.tenant.as_deref()?,
             AnyResource::User(one) => one.tenant.as_deref()?,

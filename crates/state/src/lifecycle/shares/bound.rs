@@ -70,6 +70,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
         | Kind::Handset
         | Kind::RedirectService
         | Kind::PaymentGateway
+        | Kind::BankAccount
         | Kind::DunningPolicy
         | Kind::SignupPage
         | Kind::SmsGateway

@@ -92,6 +92,7 @@ pub(crate) fn holder<'a>(common: &'a Common, resource: &'a Any) -> &'a str {
         Any::Plan(one) => one.reseller.as_str(),
         Any::RateDeck(one) => one.reseller.as_str(),
         Any::PaymentGateway(one) => one.reseller.as_str(),
+        Any::BankAccount(one) => one.reseller.as_str(),
         Any::SignupPage(one) => one.reseller.as_str(),
         Any::RateTable(one) => {
             common.find::<RateDeck>(PROVIDER, &one.deck).map_or("", |deck| deck.reseller.as_str())
@@ -116,6 +117,7 @@ pub(super) fn held_by(common: &Common, names: &BTreeSet<&str>) -> Vec<Any> {
         Kind::Issuer,
         Kind::Plan,
         Kind::PaymentGateway,
+        Kind::BankAccount,
         Kind::SignupPage,
         Kind::User,
         Kind::Token,

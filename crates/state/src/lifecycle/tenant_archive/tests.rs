@@ -12,7 +12,7 @@ use crate::privacy::DueImports;
 use crate::{Cause, EntryKind, NewEntry, Outcome, Reply};
 
 /// The provider's resource lists whose rows travel with the tenant that they name or belong to.
-const TRAVELLING_LISTS: &str = "invoices issuers payment_gateways plans rate_decks rate_tables signup_pages tokens \
+const TRAVELLING_LISTS: &str = "bank_accounts invoices issuers payment_gateways plans rate_decks rate_tables signup_pages tokens \
     trunks users";
 /// Those whose rows for the provider stay. Each list of a tenant travels, but for what `selection::travels` leaves out.
 const STAYING_LISTS: &str = "area_codes cdr_feeds crm_templates default_shares denied_phones dunning_policies \

@@ -42,6 +42,7 @@ fn kept(kind: Kind) -> Kept {
         Kind::SmsOptOut => Kept::NotAlone,
         Kind::Addon
         | Kind::AreaCode
+        | Kind::BankAccount
         | Kind::Callflow
         | Kind::CdrFeed
         | Kind::ChatGroup

@@ -115,10 +115,15 @@ pub struct LedgerEntryView {
     pub tax_percent: Option<String>,
     /// Pricing. For a charge, whether its amount includes the tax.
     pub pricing: Option<Pricing>,
+    /// Reversed. Staff have reversed the entry, or a payment has reversed the write-off.
+    #[serde(default)]
+    pub reversed: bool,
 }
 
 impl LedgerEntryView {
     pub fn of(state: &State, entry: &LedgerEntry) -> LedgerEntryView {
+        let reversed =
+            state.billing.accounts().get(&entry.tenant).is_some_and(|one| one.books.is_reversed(entry));
         let LedgerEntry { tenant, number, at, entry, balance, author, booking } = entry;
         let named = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
         let booking = booking.as_deref();
@@ -133,6 +138,7 @@ impl LedgerEntryView {
             cdr: Some(entry.cdr.clone()).filter(|cdr| !cdr.is_empty()),
             author: principal(state, author),
             reason: entry.reason.clone(),
+            reversed,
             issuer: booking.and_then(|booking| named(&booking.treatment.issuer)),
             invoice: booking.and_then(|booking| named(&booking.invoice)),
             tax_percent: taxed.map(|(treatment, product)| treatment.percent_on(product).to_string()),

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::Serialize;
+use tandem_billing::accounting::bank::journal::{BankSubject, BankTransaction};
 use tandem_billing::accounting::creditors::first_creditor;
 use tandem_billing::accounting::reports::{Aged, Levy, TaxKey, TaxTotals};
 use tandem_billing::accounting::transaction::{PlainText, Subject, Transaction, currency_of};
@@ -32,13 +33,15 @@ pub struct JournalEntryView {
     time: String,
     /// Value date. The day on which a bank transfer arrived, if it is known. Example: `"2026-01-14"`.
     value_date: Option<String>,
-    /// Tenant. A deleted tenant's name ends with `#` and its ID. Example: `"acme"`.
+    /// Tenant. A deleted tenant's name ends with `#` and its ID. It is empty in the rows of bank accounts.
+    /// Example: `"acme"`.
     tenant: String,
     /// Reseller. The reseller in whose books the entry is. Example: `"partner"`.
     reseller: Option<String>,
     /// Issuer. The issuer in whose books the entry is. Example: `"tandem-ltd"`.
     issuer: Option<String>,
-    /// Kind. The kind of the ledger entry, or `brought_forward`. Example: `"top_up"`.
+    /// Kind. The kind of the ledger entry, or `brought_forward`. Bank accounts have `bank_opening`, `bank_line`,
+    /// `bank_assignment` and `gateway_fee`. Example: `"top_up"`.
     kind: String,
     /// Debit account. The account that is debited. Example: `"assets:payments"`.
     debit: String,
@@ -66,8 +69,12 @@ pub struct JournalEntryView {
 #[derive(Debug, Clone)]
 pub struct TransactionView {
     pub rows: Vec<JournalEntryView>,
-    /// The tenant's account, which is one side of each row.
-    receivable: String,
+    /// The account that is one side of each row: the tenant's, or that which a bank's transaction debits.
+    own: String,
+    /// The tenant, or the bank account.
+    payee: String,
+    /// The only row is a balance that a statement gives.
+    is_assertion: bool,
 }
 
 fn timestamp(time: ClusterTime) -> Timestamp {
@@ -149,7 +156,38 @@ impl TransactionView {
                 reason: one.reason.clone(),
             }
         };
-        TransactionView { rows: one.postings.iter().map(row).collect(), receivable }
+        let rows = one.postings.iter().map(row).collect();
+        TransactionView { rows, own: receivable, payee: tenant, is_assertion: false }
+    }
+
+    /// Like [`TransactionView::of`], for a bank account.
+    pub fn of_bank(state: &State, seller: Option<TenantId>, one: BankTransaction) -> TransactionView {
+        let owner = Some(one.seller).filter(|owner| *owner != TenantId::PROVIDER);
+        let reseller = reseller_name(state, owner);
+        let books = reseller.as_ref().filter(|_| owner != seller).map(|name| format!("resellers:{name}:"));
+        let [own, other] =
+            [one.debit, one.credit].map(|name| format!("{}{name}", books.as_deref().unwrap_or("")));
+        let (debit, credit) = if one.amount < Money(0) { (other, own.clone()) } else { (own.clone(), other) };
+        let row = JournalEntryView {
+            id: one.id,
+            date: one.date.to_string(),
+            time: rfc3339(one.at),
+            value_date: None,
+            tenant: String::new(),
+            reseller,
+            issuer: non_empty(&one.issuer),
+            kind: variant_name(one.subject),
+            debit,
+            credit,
+            amount: one.amount.negated().max(one.amount),
+            currency: one.currency,
+            balance: None,
+            invoice: None,
+            cdr: None,
+            reason: one.reason,
+        };
+        let is_assertion = one.subject == BankSubject::BankBalance;
+        TransactionView { rows: vec![row], own, payee: one.account, is_assertion }
     }
 
     /// The transaction as hledger reads it. Debits come first.
@@ -162,7 +200,7 @@ impl TransactionView {
             ("value_date", &first.value_date),
         ]
         .map(|(name, value)| (name, value.as_deref().unwrap_or_default()));
-        let description = format!("{} | {} {}", first.tenant, first.kind, first.reason);
+        let description = format!("{} | {} {}", self.payee, first.kind, first.reason);
         let text = PlainText {
             date: &first.date,
             code: &first.id,
@@ -170,16 +208,19 @@ impl TransactionView {
             tags: &tags,
             currency: &first.currency,
         };
-        let others = self.rows.iter().map(|row| match row.credit == self.receivable {
+        let others = self.rows.iter().map(|row| match row.credit == self.own {
             true => (row.debit.as_str(), row.amount),
             false => (row.credit.as_str(), row.amount.negated()),
         });
         let mut postings: Vec<(&str, Money)> = others.collect();
         let debt = postings.iter().map(|(_, amount)| amount.negated()).sum();
-        if let Some((other, _)) = postings.first().filter(|_| first.kind == KIND_BROUGHT_FORWARD) {
-            return text.assignment(&self.receivable, other, debt);
+        if self.is_assertion {
+            return text.assertion(&self.own, debt);
         }
-        postings.push((&self.receivable, debt));
+        if let Some((other, _)) = postings.first().filter(|_| first.kind == KIND_BROUGHT_FORWARD) {
+            return text.assignment(&self.own, other, debt);
+        }
+        postings.push((&self.own, debt));
         postings.sort_by_key(|(_, amount)| *amount < Money(0));
         text.postings(postings.into_iter())
     }

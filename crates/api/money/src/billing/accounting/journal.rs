@@ -17,6 +17,7 @@ use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, hand
 use tandem_api_core::session::Session;
 use tandem_api_core::views::billing::accounting::{JournalEntryView, TransactionView};
 use tandem_api_core::workers::{self, Priority};
+use tandem_billing::accounting::bank::journal::{BankItem, BankJournal};
 use tandem_billing::accounting::journal::{Books, Item, Key};
 use tandem_billing::accounting::period::Period;
 use tandem_billing::accounting::transaction::Transaction;
@@ -59,7 +60,8 @@ pub(crate) struct FormatQuery {
 ///
 /// Returns the ledger entries of all tenants in a period as double-entry transactions, tenant by tenant and in the
 /// order of their booking. Each tenant begins with its balance brought forward. Deleted tenants are included, and
-/// amounts of zero are omitted. A reseller gets the entries of the time in which a tenant was its customer.
+/// amounts of zero are omitted. The entries of the bank accounts follow, unless one tenant is asked for. A reseller
+/// gets the entries of the time in which a tenant was its customer, and those of its own bank accounts.
 #[utoipa::path(get, path = "/v1/journal", tag = "money",
     params(PeriodQuery, ZoneQuery, BooksQuery, FormatQuery, PageQuery, ReadConsistency),
     responses((status = 200, body = List<JournalEntryView>)))]
@@ -119,12 +121,34 @@ impl Request {
             true => Box::new(self.summary(books, tenants, after)),
             false => Box::new(books.journal(tenants, after)),
         };
+        let banks = BankJournal::of(books, |seller| self.scope.has_bank_of(&self.session, seller));
+        let of_bank = |(key, all): BankItem| {
+            let view = |one| TransactionView::of_bank(&self.session.view, self.scope.seller, one);
+            (key, Vec::from_iter(all.into_iter().map(view)))
+        };
+        let items = items.map(|item| item.map(|(key, all)| (key, self.views_of(&all))));
         let mut failure = None;
+        let items = items.chain(self.bank_items(&banks, after).map(|item| item.map(of_bank)));
         let items = items.map_while(|item| item.map_err(|error| failure = Some(error)).ok());
-        let shown = items.map(|(key, all)| (key, self.views_of(&all))).filter(|(_, views)| !views.is_empty());
+        let shown = items.filter(|(_, views)| !views.is_empty());
         let (found, next_cursor) = page.paginate(shown, |(key, _)| *key)?;
         let views = found.into_iter().flat_map(|(_, views)| views).collect();
         failure.map_or(Ok((views, next_cursor)), |error| Err(Problem::unavailable(error)))
+    }
+
+    /// Reads nothing until the tenants' items are used up. A summary has no balances.
+    fn bank_items<'a>(
+        &'a self,
+        banks: &'a BankJournal<'_>,
+        after: Option<Key>,
+    ) -> impl Iterator<Item = Result<BankItem, String>> + 'a {
+        std::iter::once(()).flat_map(move |()| {
+            let has_balances = !self.is_summary && !self.period.since.is_after(self.now.plus_ms(1));
+            let forward = has_balances.then(|| banks.brought_forward(after)).flatten();
+            let is_asserted = has_balances && self.format == JournalFormat::Ledger;
+            let stated = is_asserted.then(|| banks.stated_balances(after)).flatten();
+            forward.into_iter().chain(banks.items(after)).chain(stated.map(Ok))
+        })
     }
 
     /// A tenant has few transactions in a summary, so they are numbered from 1.

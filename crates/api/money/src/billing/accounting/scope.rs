@@ -120,12 +120,20 @@ impl BooksQuery {
 impl Scope {
     /// Whether the report has what `seller` has booked for a tenant. One that has moved away must be asked for by name.
     pub(super) fn has(self, session: &Session, tenant: TenantId, seller: Option<TenantId>) -> bool {
-        let is_shown = match own_books(session) {
+        let is_here = || !session.view.billing.has_books_elsewhere(&session.view.common, tenant);
+        self.has_seller(session, seller) && self.tenant.map_or_else(is_here, |only| only == tenant)
+    }
+
+    /// Whether the report has the bank accounts of a reseller, or of the provider.
+    pub(super) fn has_bank_of(self, session: &Session, owner: TenantId) -> bool {
+        self.tenant.is_none() && self.has_seller(session, Some(owner).filter(|id| *id != TenantId::PROVIDER))
+    }
+
+    fn has_seller(self, session: &Session, seller: Option<TenantId>) -> bool {
+        match own_books(session) {
             None => self.has_resold || seller == self.seller,
             own => seller == own && self.seller == own,
-        };
-        let is_here = || !session.view.billing.has_books_elsewhere(&session.view.common, tenant);
-        is_shown && self.tenant.map_or_else(is_here, |only| only == tenant)
+        }
     }
 
     /// The IDs in ascending order, also those of deleted tenants and former customers.

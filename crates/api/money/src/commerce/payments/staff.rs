@@ -1,6 +1,6 @@
 //! The payment operations of the provider and of resellers: the list of all payments, bank transfers and refunds.
 
-use tandem_api_core::api::Shared;
+use tandem_api_core::api::{Api, Shared};
 use tandem_api_core::change::{JsonRequest, execute};
 use tandem_api_core::freshness::{ReadConsistency, wait_until};
 use tandem_api_core::lists::{Listed, Listing};
@@ -9,11 +9,13 @@ use tandem_api_core::problem::Problem;
 use tandem_api_core::query::Path;
 use tandem_api_core::response::JsonResponse;
 use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use tandem_api_core::session::Session;
 use tandem_api_core::views::commerce::payment::{BankTransferBody, PaymentView, RefundBody};
-use tandem_state::Refusal;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::{Action, NewPayment, Payment, PaymentMethod, PaymentState, TenantAction};
+use tandem_state::{Refusal, TenantId};
 
+use super::bank::link_entered;
 use super::{PaymentResult, find, invoice_number, open_amount, parse_id, sealed, start_with_amount};
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -59,7 +61,15 @@ pub(crate) async fn enter_transfer(
         Some(amount) => Ok(amount),
         None => open_amount(&api, tenant, &request.invoice).await,
     };
-    start_with_amount(&api, &session, key, (tenant, request), amount).await
+    let entered = start_with_amount(&api, &session, key, (tenant, request), amount).await?;
+    link_to_statements(&api, &session, tenant).await;
+    Ok(entered)
+}
+
+/// The money may be on a statement already. The payment stands even if this fails, and the next import repeats it.
+async fn link_to_statements(api: &Api, session: &Session, tenant: TenantId) {
+    let seller = session.view.reseller(tenant).unwrap_or(TenantId::PROVIDER);
+    let _ = link_entered(api, session, (seller, Some(tenant))).await;
 }
 
 /// Refund a payment
@@ -88,6 +98,7 @@ pub(crate) async fn refund(
     let explain =
         |problem| if is_exhausted { Problem::conflict("the payment has nothing to refund") } else { problem };
     execute(&api, &session, key, Action::Tenant(tenant, action).into()).await.map_err(explain)?;
+    link_to_statements(&api, &session, tenant).await;
     let is_settled = |payment: &Payment| payment.refunds.iter().all(|one| one.state != PaymentState::Pending);
     let view = wait_until(&api, tenant, id, is_settled).await;
     Ok(JsonResponse::created(view.position, find(&session, &view, tenant, id)?))

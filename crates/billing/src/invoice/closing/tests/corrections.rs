@@ -98,3 +98,29 @@ fn a_call_is_refunded_only_as_far_as_a_share_has_left_its_line() {
     let room = billing::RefundRoom::new(&provider.state).take(ACME, &Corrected::of(call), money("16"));
     assert_eq!(room, money("6.00"));
 }
+
+#[test]
+fn a_reversed_charge_is_on_no_invoice_and_settles_none() {
+    for pricing in ["net", "gross"] {
+        let mut provider = with_router(pricing);
+        provider.state.common.apply_version = 7;
+        let reversal = |entry: Option<&LedgerEntry>| {
+            Action::Ledger(ACME, LedgerAction::Reverse(Box::new(entry.unwrap().clone()), "mistyped".into()))
+        };
+        let router =
+            reversal(provider.ledger.entries(ACME).iter().find(|one| one.entry.kind == EntryKind::Charge));
+        assert!(provider.try_run(router).is_err(), "an invoiced charge needs a credit note");
+        let unpaid = provider.state.billing.total_open(ACME);
+        for month in ["03-01T00", "04-01T00"] {
+            provider.charge("899", ChargeKind::Hardware);
+            provider.run(reversal(provider.ledger.entries(ACME).last()));
+            assert_eq!(provider.state.billing.total_open(ACME), unpaid);
+            if month == "04-01T00" {
+                provider.call("1.00");
+            }
+            provider.bill_at(month);
+        }
+        let lines = Vec::from_iter(provider.issued.iter().map(|one| one.statement.lines.len()));
+        assert_eq!(lines, [2, 1], "February has no invoice, and March only its call");
+    }
+}

@@ -58,6 +58,7 @@ fn a_used_tenant_is_imported_whole_and_then_erased_whole() {
     target.change(vec![
         ConfigChange::remove::<SignupPage>("", "own"),
         ConfigChange::remove::<PaymentGateway>("", "own"),
+        ConfigChange::remove::<BankAccount>("", "own"),
     ]);
     target.change(vec![ConfigChange::remove::<Plan>("", "own"), ConfigChange::remove::<RateDeck>("", "own")]);
     target.change(vec![ConfigChange::remove::<Issuer>("", "own")]);

@@ -1,0 +1,255 @@
+//! Reverses an entry that staff have made, and a write-off whose invoice is paid after all.
+
+use std::sync::Arc;
+
+use tandem_callflow::reason;
+
+use super::ledger::Facts;
+use super::money::Money;
+use super::{Billing, Booking, Books, Creditor, EntryKind, LedgerEntry, NewEntry, legacy};
+use crate::apply::{ApplyStep, Publication};
+use crate::bounds::{ACTION_MAX, check_non_blank_len, truncate};
+use crate::commerce::payment::undo::{cancel_refund, cancel_transfer};
+use crate::config::{Common, Invoice};
+use crate::ids::TenantId;
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+/// The reasons of a payment's entries begin so, and its ID follows.
+const OF_PAYMENT: [&str; 4] =
+    ["bank transfer ", "card payment ", "refund of payment ", "dispute of payment "];
+/// An ID follows the clock, so no number in a typed reason is as long.
+const ID_DIGITS_MIN: usize = 13;
+
+fn payment_of(state: &State, one: &LedgerEntry) -> Option<u64> {
+    let rest = OF_PAYMENT.iter().find_map(|start| one.entry.reason.strip_prefix(start))?;
+    let word = rest.split(' ').next()?;
+    word.parse()
+        .ok()
+        .filter(|id| word.len() >= ID_DIGITS_MIN || state.commerce.payment(one.tenant, *id).is_some())
+}
+
+fn refuse<T>(why: tandem_callflow::Reason) -> Result<T, Refusal> {
+    Err(Refusal::Conflict(why))
+}
+
+pub(super) fn reverse(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    one: &LedgerEntry,
+    reason: &str,
+) -> Outcome {
+    check_non_blank_len("reason", reason, ACTION_MAX)?;
+    let (tenant, number) = (one.tenant, one.number);
+    let books = &state.billing.account_of(&state.common, tenant)?.books;
+    let amount = one.entry.amount.minus(books.reversed.get(&number).copied().unwrap_or_default());
+    if amount.is_zero() {
+        return refuse(reason!(WrongState, "entry {number} is reversed already"));
+    }
+    let booking = one.booking.as_deref().cloned().unwrap_or_default();
+    let text = truncate(&format!("reversal of entry {number}: {reason}"), ACTION_MAX).to_owned();
+    let entry = |kind| NewEntry::of(kind, amount.negated(), text.clone());
+    let creditor = Creditor { issuer: booking.treatment.issuer.clone(), reseller: booking.reseller };
+    let facts = one.booking.as_ref().map(|_| state.billing.facts_in(tenant, &creditor)).unwrap_or_default();
+    let (facts, is_credit) = (Facts { reverses: Some(number), ..facts }, amount > Money(0));
+    let State { common, billing, .. } = &mut *state;
+    match (one.entry.kind, booking.reverses) {
+        (_, Some(first)) => {
+            return refuse(reason!(WrongState, "entry {number} is the reversal of entry {first}"));
+        }
+        (EntryKind::TopUp | EntryKind::PaymentReversal, _) => {
+            match (payment_of(state, one), one.entry.kind) {
+                (Some(id), EntryKind::TopUp) => cancel_transfer(state, step, tenant, id)?,
+                (Some(id), _) if !is_credit => {
+                    cancel_refund(state, step, (tenant, id), (booking.date, amount.negated()))?
+                }
+                (None, EntryKind::TopUp) => {
+                    let (date, State { common, billing, .. }) = (booking.date, &mut *state);
+                    billing.post(
+                        common,
+                        step,
+                        tenant,
+                        entry(EntryKind::PaymentReversal),
+                        Facts { date, ..facts },
+                    );
+                    billing.reopen_invoices(common, tenant, amount);
+                    billing.follow_receivables(common, step, tenant, date);
+                }
+                _ => {
+                    return refuse(reason!(
+                        WrongState,
+                        "entry {number} corrects another one; enter that one again"
+                    ));
+                }
+            }
+        }
+        (kind @ (EntryKind::WriteOff | EntryKind::Adjustment), _) if is_credit => {
+            billing.post(common, step, tenant, entry(kind), Facts { invoice: booking.invoice, ..facts });
+            billing.take_back_goodwill(common, step, (tenant, number), "", amount);
+        }
+        (EntryKind::Adjustment, _) => {
+            state.post_manual_entry(step, tenant, &entry(EntryKind::Adjustment), None)?;
+        }
+        (EntryKind::Charge | EntryKind::Refund, _) => {
+            let facts = billing.facts_of_reversed_charge(common, one, &booking)?;
+            billing.post(common, step, tenant, entry(EntryKind::Charge), facts);
+            if !is_credit {
+                state.use_refund(step, tenant);
+            }
+        }
+        _ => {
+            return refuse(reason!(
+                WrongState,
+                "staff have not typed entry {number}: refund a call, undo an order, or credit an invoice instead"
+            ));
+        }
+    }
+    step.effects
+        .push(Publication::Audit(format!("reverse entry {number} of account {}", state.tenant_name(tenant))));
+    let account = state.billing.accounts.entry(tenant).or_default();
+    account.books.reversed.insert(number, one.entry.amount);
+    Ok(Reply::Entered(account.entries, account.balance))
+}
+
+impl Books {
+    /// Takes up to `most` from the bad debts that `is_meant` selects by invoice and write-off.
+    fn take_bad_debts(
+        &mut self,
+        is_meant: impl Fn(&(String, u64)) -> bool,
+        mut most: Money,
+    ) -> Vec<((String, u64), Money)> {
+        let mut taken = Vec::new();
+        for (key, debt) in self.bad_debts.clone().iter().filter(|(key, _)| is_meant(key)) {
+            let part = most.min(*debt);
+            most = most.minus(part);
+            taken.extend((part > Money(0)).then(|| (key.clone(), part)));
+            if part == *debt {
+                self.bad_debts.remove(key);
+            } else {
+                self.bad_debts.insert(key.clone(), debt.minus(part));
+            }
+        }
+        taken
+    }
+}
+
+impl Billing {
+    /// The facts of an entry that undoes a charge, a discount or a refund, with the same tax. A charge and its reversal
+    /// are on no invoice.
+    fn facts_of_reversed_charge(
+        &self,
+        common: &Common,
+        one: &LedgerEntry,
+        booking: &Booking,
+    ) -> Result<Facts, Refusal> {
+        let Some(account) = self.accounts.get(&one.tenant) else { return Ok(Facts::default()) };
+        let (books, issuer) = (&account.books, &booking.treatment.issuer);
+        let is_waiting =
+            books.is_running(one.number) && books.debits_of(issuer) >= one.entry.amount.negated();
+        if one.entry.amount < Money(0) && booking.treatment.is_invoiced() && !is_waiting {
+            return refuse(reason!(
+                WrongState,
+                "the charge is on an invoice; issue a credit note for its line"
+            ));
+        }
+        let present = common.invoice_settings(one.tenant).map_or("", |settings| settings.issuer.as_str());
+        let treatment = (issuer == present || is_waiting).then(|| Arc::clone(&booking.treatment));
+        Ok(Facts { treatment, product: booking.product, reverses: Some(one.number), ..Facts::default() })
+    }
+
+    /// Runs a write-off's settlement, and notes how much of each invoice it has given up.
+    pub(super) fn noting_bad_debts(
+        state: &mut State,
+        (tenant, entry): (TenantId, u64),
+        settle: impl FnOnce(&mut State),
+    ) {
+        let given_up =
+            |state: &State, number: &str| state.billing.written_off.get(number).copied().unwrap_or_default();
+        let unpaid = state
+            .billing
+            .receivables_of(tenant)
+            .map(|(number, _)| (number.to_owned(), given_up(state, number)));
+        let before: Vec<(String, Money)> = unpaid.filter(|_| !legacy::keeps_bad_debts(state)).collect();
+        settle(state);
+        for (number, before) in before {
+            let more = given_up(state, &number).minus(before);
+            if let Some(account) = state.billing.accounts.get_mut(&tenant).filter(|_| more > Money(0)) {
+                account.books.bad_debts.insert((number, entry), more);
+            }
+        }
+    }
+
+    /// The part of an invoice that write-offs have given up, and that a payment for it would recover.
+    pub fn bad_debt(&self, tenant: TenantId, invoice: &str) -> Money {
+        let all = self.accounts.get(&tenant).into_iter().flat_map(|account| &account.books.bad_debts);
+        let noted: Money = all.filter(|((number, _), _)| number == invoice).map(|(_, debt)| *debt).sum();
+        noted.min(self.written_off.get(invoice).copied().unwrap_or_default())
+    }
+
+    /// Reverses an invoice's write-offs, as far as a payment for it exceeds its unpaid part.
+    pub(crate) fn recover_bad_debt(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        (tenant, invoice): (TenantId, &str),
+        (date, paid): (Option<super::Day>, Money),
+    ) {
+        let open = self.receivables.get(&(tenant, invoice.to_owned())).map_or(Money(0), |one| one.open);
+        let most = paid.minus(open).min(self.bad_debt(tenant, invoice));
+        let Some(account) = self.accounts.get_mut(&tenant).filter(|_| most > Money(0)) else { return };
+        for ((_, entry), amount) in account.books.take_bad_debts(|(number, _)| number == invoice, most) {
+            let found = common.find::<Invoice>(TenantId::PROVIDER, invoice);
+            let creditor =
+                self.claims_on(tenant).zip(found).map(|(claims, one)| claims.creditor_of_invoice(one));
+            let facts = creditor.map(|creditor| self.facts_in(tenant, &creditor)).unwrap_or_default();
+            let facts = Facts { invoice: invoice.to_owned(), date, reverses: Some(entry), ..facts };
+            let reason = format!("reversal of entry {entry}: the invoice is paid");
+            self.post(
+                common,
+                step,
+                tenant,
+                NewEntry::of(EntryKind::WriteOff, amount.negated(), reason),
+                facts,
+            );
+            self.take_back_goodwill(common, step, (tenant, 0), invoice, amount);
+            let reversed = self.accounts.entry(tenant).or_default().books.reversed.entry(entry).or_default();
+            *reversed = reversed.plus(amount);
+        }
+    }
+
+    /// Makes the invoices unpaid again that a credit without money has settled: `first`, those of the write-off
+    /// `entry`, and then the latest. The balance has lost the credit already.
+    fn take_back_goodwill(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        (tenant, entry): (TenantId, u64),
+        first: &str,
+        amount: Money,
+    ) {
+        let Some(account) = self.accounts.get_mut(&tenant) else { return };
+        let own = account.books.take_bad_debts(|(_, of)| *of == entry, Money(i64::MAX));
+        let unused = account.books.goodwill.min(amount);
+        self.add_goodwill(tenant, unused.negated());
+        let named =
+            own.into_iter().map(|((number, _), debt)| (number, debt)).chain([(first.to_owned(), amount)]);
+        let latest = common.invoices_of(tenant).rev().map(|invoice| (invoice.number.clone(), amount));
+        let (mut left, mut not_reopened) = (amount.minus(unused), Money(0));
+        for (number, most) in Vec::from_iter(named.chain(latest)) {
+            let given_up = self.written_off.get(&number).copied().unwrap_or_default();
+            let part = left.min(most).min(given_up);
+            if part <= Money(0) || common.find::<Invoice>(TenantId::PROVIDER, &number).is_none() {
+                continue;
+            }
+            left = left.minus(part);
+            if part == given_up {
+                self.written_off.remove(&number);
+            } else {
+                self.written_off.insert(number.clone(), given_up.minus(part));
+            }
+            not_reopened = not_reopened.plus(self.reopen_invoice(common, tenant, &number, part));
+        }
+        self.reopen_invoices(common, tenant, not_reopened);
+        self.follow_receivables(common, step, tenant, None);
+    }
+}
