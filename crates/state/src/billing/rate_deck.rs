@@ -275,14 +275,23 @@ impl RateDeck {
 
     /// Of the rates that apply to a call, the one with the longest prefix, and then with the closest conditions.
     pub fn rate_from(&self, number: &str, origin: CallOrigin<'_>) -> Option<&Rate> {
-        let lengths = (1..=number.len()).rev();
-        let mut prefixes = lengths.filter_map(|length| number.get(..length));
-        prefixes.find_map(|prefix| {
-            let first = self.rates.partition_point(|rate| rate.prefix.as_str() < prefix);
-            let rates = self.rates.iter().skip(first).take_while(|rate| rate.prefix == prefix);
+        self.by_prefix(number).find_map(|rates| {
             let fitting =
                 rates.filter_map(|rate| Some((origin.fit(&rate.origins, rate.jurisdiction)?, rate)));
             fitting.max_by_key(|(fit, _)| *fit).map(|(_, rate)| rate)
+        })
+    }
+
+    /// The rate with the longest prefix among those that state a class, whatever its conditions.
+    pub fn classed_rate(&self, number: &str) -> Option<&Rate> {
+        self.by_prefix(number).flatten().find(|rate| rate.class.is_some())
+    }
+
+    /// The rates of each prefix of a number, longest first.
+    fn by_prefix(&self, number: &str) -> impl Iterator<Item = impl Iterator<Item = &Rate>> {
+        (1..=number.len()).rev().filter_map(|length| number.get(..length)).map(move |prefix| {
+            let first = self.rates.partition_point(|rate| rate.prefix.as_str() < prefix);
+            self.rates.iter().skip(first).take_while(move |rate| rate.prefix == prefix)
         })
     }
 }

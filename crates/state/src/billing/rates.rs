@@ -170,6 +170,12 @@ impl Rates {
         self.rate_of(self.best_row(key_of(number)?, origin)?)
     }
 
+    /// The rate with the longest prefix among those that state a class, whatever its conditions.
+    pub fn classed_rate(&self, number: &str) -> Option<Rate> {
+        let mut rows = keys_from(key_of(number)?).flat_map(|key| self.rows_of(key));
+        self.rate_of(rows.find(|row| self.price_of(row).is_some_and(|price| price.class.is_some()))?)
+    }
+
     /// The rates of the longest prefix that matches the number, whatever their conditions.
     pub fn rates_for(&self, number: &str) -> Vec<Rate> {
         let mut keys = key_of(number).into_iter().flat_map(keys_from);

@@ -53,6 +53,8 @@ impl PricedAt {
 pub(crate) struct Price {
     deck: String,
     pub(crate) rate: Rate,
+    /// For a rate without a class: the rate of a shorter prefix that states one.
+    inherits_from: Option<Rate>,
     /// When this version of the rate deck took effect.
     pub(crate) since: ClusterTime,
     /// Later changes of the per-minute price, between peak and off-peak.
@@ -61,6 +63,11 @@ pub(crate) struct Price {
 }
 
 impl Price {
+    /// The rate that can give the number its class.
+    pub(crate) fn classed(&self) -> &Rate {
+        self.inherits_from.as_ref().unwrap_or(&self.rate)
+    }
+
     fn charged(self, class: NumberClass, paid_s: u32) -> Charge {
         let Price { deck, rate, since, price_changes, .. } = self;
         Charge {
@@ -226,7 +233,7 @@ fn allowed_price(
 ) -> Result<(Price, NumberClass), Cause> {
     let price = current_price(ctx, tenant, &terms.rate_deck, call)?;
     let class =
-        NumberClass::for_account(Some(terms), call.to, price.as_ref().map(|price| &price.rate), home(tenant));
+        NumberClass::for_account(Some(terms), call.to, price.as_ref().map(Price::classed), home(tenant));
     if !terms.allow.contains(&class) {
         return Err(Cause::ClassNotAllowed);
     }
@@ -282,7 +289,7 @@ pub(crate) fn may_call(ctx: &NodeContext<'_>, tenant: TenantId, caller: &str, ca
 
 /// The number's class, from its rate and the tenant's country.
 pub(crate) fn class(tenant: &Tenant, price: Option<&Price>, number: &str) -> NumberClass {
-    NumberClass::for_account(tenant.account.as_deref(), number, price.map(|price| &price.rate), home(tenant))
+    NumberClass::for_account(tenant.account.as_deref(), number, price.map(Price::classed), home(tenant))
 }
 
 /// The calling code of the tenant's country.
@@ -383,9 +390,15 @@ fn price_at(
     let price_changes =
         hours.map(|(peak, off_peak)| apply_peak_hours(begins, tenant, peak, &mut rate, off_peak));
     let currency = config.currency.clone();
+    let base =
+        config.markup.as_ref().and_then(|markup| ctx.view.find::<RateDeck>(TenantId::PROVIDER, &markup.on));
+    let decks = base.into_iter().chain([config]).filter(|_| rate.class.is_none());
+    let classed = decks.filter_map(|deck| Version::of(ctx, deck, version).ok()?.classed_rate(call.to));
+    let inherits_from = classed.max_by_key(|rate| rate.prefix.len());
     Ok(Some(Price {
         deck: deck.to_owned(),
         rate,
+        inherits_from,
         since,
         price_changes: price_changes.unwrap_or_default(),
         currency,
@@ -403,7 +416,7 @@ fn marked_up<'a>(
     Ok(effective_rate(ctx, on, call, version)?.map(|(rate, since)| (markup.applied(rate), since, on)))
 }
 
-/// The rate from the latest import that is in effect and loaded on this node, or else from the deck's inline rates.
+/// The rate of the deck's version at a time, and when that version took effect.
 fn effective_rate(
     ctx: &NodeContext<'_>,
     deck: &RateDeck,
@@ -411,16 +424,37 @@ fn effective_rate(
     version: ClusterTime,
 ) -> Result<Option<(Rate, ClusterTime)>, Cause> {
     let origin = CallOrigin::of(&ctx.view.common, call.from, call.to);
-    let inline = || deck.rate_from(call.to, origin).map(|rate| (rate.clone(), ClusterTime(0)));
-    let mut begun = ctx.view.rate_tables(&deck.name).filter(|table| table.since <= version).peekable();
-    if begun.peek().is_none() {
-        return Ok(inline());
+    Ok(match Version::of(ctx, deck, version)? {
+        Version::Inline(deck) => deck.rate_from(call.to, origin).map(|rate| (rate.clone(), ClusterTime(0))),
+        Version::Imported(list, since) => list.rate_from(call.to, origin).map(|rate| (rate, since)),
+    })
+}
+
+/// The rates of a deck that are in effect.
+enum Version<'a> {
+    Inline(&'a RateDeck),
+    Imported(LoadedRates, ClusterTime),
+}
+
+impl<'a> Version<'a> {
+    /// The latest import that is in effect at a time and loaded on this node, or else the deck's inline rates.
+    fn of(ctx: &NodeContext<'_>, deck: &'a RateDeck, at: ClusterTime) -> Result<Version<'a>, Cause> {
+        let mut begun = ctx.view.rate_tables(&deck.name).filter(|table| table.since <= at).peekable();
+        if begun.peek().is_none() {
+            return Ok(Version::Inline(deck));
+        }
+        match begun.find_map(|table| Some(Version::Imported(ctx.local.rate_deck(table.file)?, table.since))) {
+            Some(imported) => Ok(imported),
+            None if deck.rates.is_empty() => Err(Cause::Internal),
+            None => Ok(Version::Inline(deck)),
+        }
     }
-    let loaded = begun.find_map(|table| Some((ctx.local.rate_deck(table.file)?, table.since)));
-    match loaded {
-        Some((list, since)) => Ok(list.rate_from(call.to, origin).map(|rate| (rate, since))),
-        None if deck.rates.is_empty() => Err(Cause::Internal),
-        None => Ok(inline()),
+
+    fn classed_rate(&self, number: &str) -> Option<Rate> {
+        match self {
+            Version::Inline(deck) => deck.classed_rate(number).cloned(),
+            Version::Imported(list, _) => list.classed_rate(number),
+        }
     }
 }
 

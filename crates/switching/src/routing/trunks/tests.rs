@@ -247,6 +247,33 @@ fn a_price_is_the_carriers_plus_markup_unless_the_deck_has_its_own_rate() {
     assert_eq!(["004989123", "004930123999", "0041123456"].map(price), ["0.025", "0.03", "1.00"]);
 }
 
+#[test]
+fn a_rate_without_a_class_inherits_that_of_a_shorter_prefix_unless_the_tables_know_better() {
+    use tandem_state::NumberClass::{Domestic, International, Mobile, Premium};
+    let mut state = state();
+    state.common.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+    let deck = |text: &str| ConfigChange::put("", serde_json::from_str::<RateDeck>(text).unwrap());
+    let allow = r#"["domestic", "international", "mobile", "premium"]"#;
+    let account =
+        serde_json::from_str(&format!(r#"{{"balance": "9", "rate_deck": "retail", "allow": {allow}}}"#));
+    let carrier = r#"{"name": "carrier", "currency": "USD", "rates": [{"prefix": "+4", "per_minute": "0.02"},
+        {"prefix": "+4930", "per_minute": "0.02"}, {"prefix": "+49151", "per_minute": "0.2"},
+        {"prefix": "+4917", "per_minute": "0.2", "class": "mobile"}, {"prefix": "+499001", "per_minute": "1"}]}"#;
+    let retail = r#"{"name": "retail", "currency": "USD", "markup": {"on": "carrier", "percent": "25"}, "rates": [
+        {"prefix": "+49", "per_minute": "0.03", "class": "domestic"}, {"prefix": "+49171", "per_minute": "0.3"},
+        {"prefix": "+4915", "per_minute": "0.3", "class": "mobile"}]}"#;
+    let acme = state.tenant(TenantId(1)).unwrap().clone();
+    let acme = Tenant { currency: "USD".into(), account: Some(account.unwrap()), ..acme };
+    let changes = vec![deck(carrier), deck(retail), ConfigChange::tenant(acme)];
+    fixture::apply(&mut state, 2_000, Command::Configure { changes });
+    let class = |dialled: &str| {
+        let route = route_dialled(&state, dialled).unwrap();
+        route.targets[0].trunk_line.clone().unwrap().charge.as_ref().unwrap().class
+    };
+    let numbers = ["004930123456", "004915112345", "004917112345", "004990012345", "0041123456"];
+    assert_eq!(numbers.map(class), [Domestic, Mobile, Mobile, Premium, International]);
+}
+
 /// The tenant pays 0.10 per minute and a connection fee of 0.05. `rates` are the costs of `london` and `world`.
 fn priced(rates: [&str; 2]) -> State {
     let mut state = state();
