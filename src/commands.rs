@@ -179,6 +179,9 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
             let body = tandem_api::views::CreditNoteBody { amount, lines: line, reason };
             with_client(&remote, |client| invoices::credit(client, number, body, remote.format()))
         }
+        Command::Invoice(InvoiceCommand::Issue { tenant, remote }) => {
+            with_client(&remote, |client| invoices::issue(client, tenant, remote.format()))
+        }
         Command::Invoice(InvoiceCommand::Acknowledge { number, remote }) => {
             with_client(&remote, |client| invoices::acknowledge(client, number))
         }

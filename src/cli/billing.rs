@@ -222,6 +222,14 @@ pub(crate) enum InvoiceCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Invoice a tenant's charges now, and its last fees if all have ended
+    #[command(after_help = "Example:\n  tandem invoice issue acme")]
+    Issue {
+        /// The tenant's name
+        tenant: String,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Issue a credit note for a part or all of an invoice
     #[command(
         after_help = "Example:\n  tandem invoice credit 17 --amount 5.00 --reason 'outage on 3 December'"

@@ -117,6 +117,14 @@ pub(super) async fn credit(
     })
 }
 
+pub(super) async fn issue(client: Client, tenant: String, format: Format) -> anyhow::Result<()> {
+    let path = format!("/v1/tenants/{}/invoices", segment(&tenant));
+    let invoice: InvoiceView = client.once()?.post(&path, &[], &serde_json::json!({})).await?;
+    show(format, &invoice, |one| {
+        format!("issued {} to {tenant}: {} {}\n", one.number, one.currency, one.total)
+    })
+}
+
 /// Shows the running month, or writes its PDF to a file.
 pub(super) async fn preview(
     client: Client,

@@ -1,4 +1,4 @@
-//! Sends the e-mails about orders, ports, payments and dunning.
+//! Sends the e-mails about orders, ports, prices, payments and dunning.
 //!
 //! The outbox holds only a mail's topic. The text is written from the state when the mail is sent, and a repeated mail
 //! has the same `Message-ID`.
@@ -6,6 +6,7 @@
 mod orders;
 mod payments;
 mod ports;
+mod prices;
 mod reader;
 
 use std::time::Duration;
@@ -95,6 +96,7 @@ fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {
         Topic::PaymentCancelled(id) => payments::cancelled(reader, view.commerce.payment(tenant, id)?),
         Topic::PaymentFailed(id) => payments::failed(reader, view.commerce.payment(tenant, id)?),
         Topic::Dunning(action) => payments::dunning(reader, action)?,
+        Topic::ComingPrices => prices::coming(reader)?,
         Topic::ServiceRestored => payments::restored(reader)?,
     })
 }

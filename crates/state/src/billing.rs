@@ -10,6 +10,7 @@ pub(crate) mod carrier_cost;
 pub(crate) mod cdr_feed;
 pub(crate) mod charge;
 mod claims;
+pub(crate) mod contract;
 pub mod currency;
 pub(crate) mod dating;
 mod day;
@@ -71,6 +72,9 @@ pub use carrier_cost::{CarrierCost, CarrierRate};
 pub(crate) use charge::nearest_second;
 pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
 pub use claims::{Claims, Creditor, CreditorBalance, UnpaidSince};
+pub use contract::{
+    AgreedPrice, Charged, Contracts, DatedPrice, Discount, PriceNotice, Settlement, TermKind, TermLine,
+};
 pub use dating::DatedLink;
 pub use day::{Day, LocalDay, LocalDays};
 pub use entry::{Booking, CallUsage, Corrected, Correction, EntryKind, LedgerEntry, NewEntry};

@@ -30,7 +30,8 @@ macro_rules! commands {
 
 // Among the others, `Invoice` belongs to version 2, and `Time` is tested with the account's calendar. `MoveCall`
 // reserves credit as `Checkpoint` does, and `ConfigureIf` and `Trash` make the changes of `Configure`. An SMS `Receipt`
-// and `Expire` refund a message as `Report` does, and `Stream` is rated as a call. `Survival` has its own simulation.
+// and `Expire` refund a message as `Report` does, and `Stream` is rated as a call. `Survival` has its own simulation,
+// and `InvoiceNow` is in the random years of the tests for fees in advance.
 commands! {
     Command {
         generated: RaiseApplyVersion Configure CreateCall Checkpoint EndCall Salvage PostEntry OpenPeriods Rerate;
@@ -52,7 +53,7 @@ commands! {
     }
     LedgerAction {
         generated: Charge WriteOff RefundCall Reverse;
-        others: ;
+        others: InvoiceNow;
     }
     IntegrationAction {
         generated: ;

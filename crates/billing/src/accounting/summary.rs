@@ -24,8 +24,16 @@ impl Books<'_> {
         let mut all: Vec<Transaction> = documents.map(|one| self.of_document(one)).collect();
         let mut uninvoiced: Vec<Transaction> = Vec::new();
         self.visit_other_entries(tenant, &mut |entry| {
-            let one = Transaction::of_entry(state, &entry, period.date_of(&entry, now));
-            if is_sale(&entry) { add_to_its_month(&mut uninvoiced, one) } else { all.push(one) }
+            let mut one = Transaction::of_entry(state, &entry, period.date_of(&entry, now));
+            if is_on_document(state, &entry) {
+                // The document has its fees in advance as revenue.
+                one.postings.push((contra_account(EntryKind::Invoice), entry.entry.amount.negated()));
+                all.push(one);
+            } else if is_sale(&entry) {
+                add_to_its_month(&mut uninvoiced, one);
+            } else {
+                all.push(one);
+            }
         })?;
         all.extend(uninvoiced);
         let currency = currency_of(state, tenant);
@@ -38,7 +46,7 @@ impl Books<'_> {
         Ok(all)
     }
 
-    /// Visits the entries that are on no document. If each has a date of its own, no charge is read.
+    /// Visits the deferrals, and the entries that are on no document. If each has a date of its own, no charge is read.
     fn visit_other_entries(self, tenant: TenantId, visit: &mut dyn FnMut(LedgerEntry)) -> Result<(), String> {
         let entries = Entries::new(self, tenant, 0)?;
         let first = entries.ledger.entry_before(entries.start.number() + 2)?;
@@ -46,7 +54,7 @@ impl Books<'_> {
         let is_linked = first.is_none_or(|first| first.booking.is_some_and(|booking| booking.day.is_some()))
             && claims.is_some_and(|claims| claims.creditors().all(|one| !one.issuer.is_empty()));
         let mut visit_other = |entry: LedgerEntry| {
-            if !is_on_document(self.state, &entry) {
+            if entry.entry.kind == EntryKind::Deferred || !is_on_document(self.state, &entry) {
                 visit(entry);
             }
         };
@@ -113,8 +121,8 @@ fn is_sale(one: &LedgerEntry) -> bool {
 
 /// Whether entries of this kind are booked when a month is billed.
 pub(super) fn is_closing(kind: EntryKind) -> bool {
-    use EntryKind::{IncludedTax, Invoice, Rounding, Surcharge, Tax};
-    matches!(kind, Invoice | Surcharge | Tax | IncludedTax | Rounding)
+    use EntryKind::{Deferred, IncludedTax, Invoice, Rounding, Surcharge, Tax};
+    matches!(kind, Invoice | Deferred | Surcharge | Tax | IncludedTax | Rounding)
 }
 
 fn is_on_document(state: &State, one: &LedgerEntry) -> bool {

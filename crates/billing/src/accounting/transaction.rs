@@ -87,7 +87,7 @@ pub fn contra_account(kind: EntryKind) -> String {
         EntryKind::TopUp | EntryKind::PaymentReversal | EntryKind::IssuerTransfer | EntryKind::Bank => {
             "assets"
         }
-        EntryKind::Tax | EntryKind::Surcharge => "liabilities",
+        EntryKind::Tax | EntryKind::Surcharge | EntryKind::Deferred => "liabilities",
         EntryKind::Opening => "equity",
         EntryKind::WriteOff | EntryKind::Adjustment => "expenses",
         EntryKind::Call

@@ -1,5 +1,7 @@
 //! The lines of an invoice.
 
+mod terms;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -33,6 +35,22 @@ pub enum LineKind {
     OneTime,
     Correction,
     Surcharge,
+    /// Monthly fees for a time after the invoice's period.
+    Advance,
+    /// A recurring discount on monthly fees.
+    Discount,
+}
+
+impl From<FeeKind> for LineKind {
+    fn from(kind: FeeKind) -> LineKind {
+        match kind {
+            FeeKind::Plan => LineKind::Plan,
+            FeeKind::Extensions => LineKind::Extensions,
+            FeeKind::Number => LineKind::Number,
+            FeeKind::Addon => LineKind::Addon,
+            FeeKind::Surcharge => LineKind::Surcharge,
+        }
+    }
 }
 
 /// A line of an invoice.
@@ -136,7 +154,7 @@ impl MonthLines<'_> {
     pub(super) fn all(&self, charges: &Charges) -> Vec<Item> {
         let plans = self.month.subscriptions.iter().map(|one| self.monthly(self.plan(one), ChargeKind::Plan));
         let charges = charges.lines.iter().map(|(key, sum)| self.charge(key, *sum));
-        plans.chain(self.fees()).chain(charges).collect()
+        plans.chain(self.fees()).chain(self.terms()).chain(charges).collect()
     }
 
     fn monthly(&self, line: Line, product: ChargeKind) -> Item {
@@ -220,13 +238,6 @@ impl MonthLines<'_> {
             let numbers: Vec<&str> = fees.iter().map(|fee| fee.item.number.as_str()).collect();
             detail = format!("{detail}: {}", numbers.join(", "));
         }
-        let line_kind = match kind {
-            FeeKind::Plan => LineKind::Plan,
-            FeeKind::Extensions => LineKind::Extensions,
-            FeeKind::Number => LineKind::Number,
-            FeeKind::Addon => LineKind::Addon,
-            FeeKind::Surcharge => LineKind::Surcharge,
-        };
         let cost: Money = fees.iter().map(|fee| self.month.cost_of_fee(fee)).sum();
         let quantity = trimmed(fees.iter().map(|fee| average_units(fee)).sum());
         let surcharge = (*kind == FeeKind::Surcharge).then(|| {
@@ -241,7 +252,7 @@ impl MonthLines<'_> {
             }
         });
         self.monthly(
-            Line { quantity, surcharge, ..Line::new(line_kind, description, detail, cost) },
+            Line { quantity, surcharge, ..Line::new((*kind).into(), description, detail, cost) },
             kind.product(),
         )
     }

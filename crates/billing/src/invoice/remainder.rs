@@ -38,6 +38,7 @@ pub struct NamedLine {
 fn subject_of(line: &Line) -> ReversedSubject {
     match line.kind {
         LineKind::Calls => ReversedSubject::Calls(line.class),
+        LineKind::Advance => ReversedSubject::Advance,
         LineKind::Sms => ReversedSubject::Sms,
         LineKind::OneTime => ReversedSubject::Fee(line.description.clone()),
         _ => ReversedSubject::Other,

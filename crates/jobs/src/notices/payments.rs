@@ -5,7 +5,7 @@ use tandem_state::commerce::{DunningAction, Payment, PaymentMethod, Standing};
 
 use super::reader::{Notice, Reader, labelled, list};
 
-const BILLING_PAGE: &str = "billing";
+pub(super) const BILLING_PAGE: &str = "billing";
 
 pub(super) fn received(reader: &Reader<'_>, payment: &Payment) -> Notice {
     let (t, amount) = (reader.t, reader.amount_in(payment.request.amount, &payment.currency));

@@ -67,6 +67,8 @@ pub struct Account {
     /// `None` until the leader opens a day at version 6.
     #[n(251, since = 6)]
     pub days: Option<super::LocalDays>,
+    #[n(252, since = 7)]
+    pub contracts: super::Contracts,
 }
 
 impl Account {
@@ -174,9 +176,21 @@ pub struct ClosedMonth {
     /// The part of the month that is billed, and its ledger entries. `None` until the account's books are started.
     #[n(6, since = 5)]
     pub period: Option<super::BillingPeriod>,
+    /// Fees in advance and discounts. A prepaid item is not in `subscriptions` or `fees`.
+    #[n(7, since = 7)]
+    pub settlement: Option<Box<super::Settlement>>,
 }
 
 impl ClosedMonth {
+    /// A month that has no period yet.
+    pub fn new(
+        (from, until): (ClusterTime, ClusterTime),
+        subscriptions: Vec<PlanSubscription>,
+        fees: Vec<Fee>,
+    ) -> ClosedMonth {
+        ClosedMonth { from, until, subscriptions, fees, period: None, settlement: None }
+    }
+
     /// A plan's pro rata fee for this month, rounded to the nearest 0.000001.
     pub fn cost_of(&self, subscription: &PlanSubscription) -> Money {
         let whole = i128::from(self.until.since_ms(self.from)).max(1);
@@ -186,11 +200,12 @@ impl ClosedMonth {
         Money(i64::try_from(cost).unwrap_or(i64::MAX))
     }
 
-    /// The sum of all monthly fees.
+    /// The sum of all monthly fees that its invoice charges.
     pub fn cost(&self) -> Money {
         let costs = self.subscriptions.iter().map(|subscription| self.cost_of(subscription).0);
         Money(costs.fold(0, i64::saturating_add))
             .plus(self.fees.iter().map(|fee| self.cost_of_fee(fee)).sum())
+            .plus(self.settlement.iter().flat_map(|one| &one.lines).map(|line| line.amount).sum())
     }
 }
 

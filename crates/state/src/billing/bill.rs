@@ -6,6 +6,7 @@ use std::sync::Arc;
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
+use super::ReversedSubject;
 use super::currency::minor_unit;
 use super::ledger::Facts;
 use super::money::Money;
@@ -159,7 +160,7 @@ pub(crate) fn issue_credit_note(
         return Err(invalid("amount", why));
     }
     let reseller = state.billing.claims_on(known.tenant).and_then(|claims| claims.owed_to(&known));
-    let Invoice { tenant, from, until, issuer, .. } = known;
+    let Invoice { tenant, from, until, issuer, currency, .. } = known;
     let creditor = Some(Creditor { issuer: issuer.clone(), reseller });
     let treatment = Some(Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() }));
     let facts =
@@ -190,8 +191,30 @@ pub(crate) fn issue_credit_note(
             (&facts, files.date),
         );
     }
+    let (part, whole) = if files.reversed.is_empty() { (amount, left) } else { credited_advance(files) };
+    let account = state.billing.accounts.get_mut(&tenant).filter(|_| part > Money(0));
+    let released =
+        account.map_or(Money(0), |account| account.contracts.credit(until, part, whole, &currency));
+    for (kind, credit) in [(EntryKind::Deferred, released), (EntryKind::Invoice, released.negated())] {
+        if !credit.is_zero() {
+            state.billing.append(
+                &state.common,
+                step,
+                tenant,
+                NewEntry::of(kind, credit, name.clone()),
+                facts.clone(),
+            );
+        }
+    }
     state.use_dated_credit(step, tenant, (invoice, amount, files.date));
     Ok(())
+}
+
+/// The amount of an invoice's lines in advance that a credit note names, and what was left of them before.
+fn credited_advance(files: &InvoiceFiles) -> (Money, Money) {
+    let lines = || files.reversed.iter().filter(|line| line.subject == ReversedSubject::Advance);
+    let part: Money = lines().map(|line| line.amount).sum();
+    (part, lines().next().map_or(part, |line| line.left.plus(part)))
 }
 
 fn invoice_of(month: ClosedMonth) -> Invoice {
@@ -273,9 +296,15 @@ impl Billing {
             .accounts
             .get(&tenant)
             .map(|one| one.last_day_before(month.ends(), month.ends() == month.until));
-        for (kind, debit, reason) in debits.into_iter().filter(|(_, debit, _)| !debit.is_zero()) {
-            let date =
-                if matches!(kind, EntryKind::Tax | EntryKind::Surcharge) { facts.date } else { earned };
+        let dated = debits.into_iter().map(|(kind, debit, reason)| {
+            let is_levy = matches!(kind, EntryKind::Tax | EntryKind::Surcharge);
+            (kind, debit, reason, if is_levy { facts.date } else { earned })
+        });
+        let (released, deferred) = month.deferrals();
+        let release = (EntryKind::Deferred, released.negated(), reason.clone(), earned);
+        let deferral = (EntryKind::Deferred, deferred, reason.clone(), facts.date);
+        let all = [release].into_iter().chain(dated).chain([deferral]);
+        for (kind, debit, reason, date) in all.filter(|(_, debit, ..)| !debit.is_zero()) {
             self.post(
                 common,
                 step,
@@ -334,7 +363,7 @@ fn sums_by_name(amounts: impl Iterator<Item = (String, Money)>) -> BTreeMap<Stri
     sums
 }
 
-/// The debit for the monthly fees, and one for each surcharge. That is the invoice's amount, if the bill has its parts.
+/// The debit for the fees that the month has earned, and one for each surcharge. That is the invoice's amount, if the bill has its parts.
 fn fee_debits(
     month: &ClosedMonth,
     files: Option<&InvoiceFiles>,
@@ -345,8 +374,12 @@ fn fee_debits(
         Some(files) => stated_surcharges(files),
         None => sums_by_name(exact.map(|fee| (fee.item.name.clone(), month.cost_of_fee(fee)))),
     };
-    let fees =
-        (EntryKind::Invoice, month.cost().minus(surcharges.values().copied().sum()), reason.to_owned());
+    let (released, deferred) = month.deferrals();
+    let fees = (
+        EntryKind::Invoice,
+        month.cost().plus(released).minus(deferred).minus(surcharges.values().copied().sum()),
+        reason.to_owned(),
+    );
     let surcharges = surcharges.into_iter().map(|(name, cost)| (EntryKind::Surcharge, cost, name));
     std::iter::once(fees).chain(surcharges).collect()
 }

@@ -119,6 +119,9 @@ pub(super) fn move_back(state: &mut State, bounds: &PeriodBounds) {
     account.calendar.leave(Months { from: account.month_start, until: account.month.ends });
     let ahead: Vec<_> =
         account.closed_months.extract_if(.., |month| month.from > bounds.month_begins).collect();
+    if let Some(settlement) = ahead.iter().find_map(|month| month.settlement.as_deref()) {
+        account.contracts.undo(settlement);
+    }
     for month in ahead {
         account.calendar.leave(Months { from: month.from, until: month.until });
         account.closed_months.extend(month.without_fees(now));

@@ -67,6 +67,18 @@ impl FromStr for Day {
     }
 }
 
+impl serde::Serialize for Day {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> serde::Deserialize<'de> for Day {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Day, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
+    }
+}
+
 /// A day in some time zone, and its end. From it `apply` counts other days without time zone data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct LocalDay {

@@ -84,6 +84,9 @@ pub enum EntryKind {
     /// An entry in the books of a bank account. No tenant's ledger has one.
     #[n(18, since = 7)]
     Bank,
+    /// Fees that are charged in advance, without tax. A credit releases those of a month that has passed.
+    #[n(19, since = 7)]
+    Deferred,
 }
 
 impl EntryKind {
@@ -107,6 +110,7 @@ impl EntryKind {
             EntryKind::WriteOff => "bad_debts",
             EntryKind::IncludedTax => "included_tax",
             EntryKind::Surcharge => "surcharges",
+            EntryKind::Deferred => "deferred_revenue",
             EntryKind::IssuerTransfer => "issuer_transfers",
             EntryKind::Bank => "bank",
         }
@@ -255,6 +259,7 @@ impl NewEntry {
             | EntryKind::IncludedTax
             | EntryKind::IssuerTransfer
             | EntryKind::Bank
+            | EntryKind::Deferred
             | EntryKind::Surcharge => None,
         }
     }

@@ -56,6 +56,9 @@ pub enum LedgerAction {
     /// Undoes one of the account's entries, for this reason.
     #[n(4, since = 7)]
     Reverse(#[n(1)] Box<LedgerEntry>, #[n(2)] String),
+    /// Closes a period for an invoice before the month's end. The reply has the period's last entry.
+    #[n(5, since = 7)]
+    InvoiceNow,
 }
 
 impl LedgerAction {
@@ -81,8 +84,22 @@ impl LedgerAction {
                 super::reversal::reverse(state, step, entry, reason)
             }
             LedgerAction::Reverse(entry, _) => Err(Refusal::NoSuch(format!("entry {}", entry.number))),
+            LedgerAction::InvoiceNow => invoice_now(state, step, tenant),
         }
     }
+}
+
+fn invoice_now(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) -> Outcome {
+    let name = state.tenant_name(tenant);
+    if state.invoice_settings(tenant).is_none() || state.is_staged(tenant) {
+        return Err(Refusal::Conflict(reason!(WrongState, "tenant {name} gets no invoices")));
+    }
+    let nothing = || {
+        Refusal::Conflict(reason!(WrongState, "tenant {name} has nothing to invoice before the month's end"))
+    };
+    let account = state.billing.close_for_invoice(&state.common, tenant).ok_or_else(nothing)?;
+    step.effects.push(Publication::Audit(format!("invoice account {name} now")));
+    Ok(Reply::Entered(account.entries, account.balance))
 }
 
 fn charge(

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use tandem_encoding::Record;
 
+use crate::billing::contract::Month;
 use crate::billing::money::Money;
 use crate::billing::{Billing, ChargeKind, ClosedMonth, SurchargeUnit, legacy};
 use crate::commerce::{Commerce, Standing};
@@ -162,7 +163,13 @@ impl Billing {
                 common,
                 payer,
                 tenant,
-                Some(billable_items(common, commerce, payer, tenant, MoreLines::default())),
+                Some(billable_items(
+                    common,
+                    commerce,
+                    (payer, self.month_of(common, payer)),
+                    tenant,
+                    MoreLines::default(),
+                )),
                 common.time,
             );
         }
@@ -196,7 +203,13 @@ impl Billing {
                 common,
                 payer,
                 user,
-                Some(billable_items(common, commerce, payer, user, MoreLines::default())),
+                Some(billable_items(
+                    common,
+                    commerce,
+                    (payer, self.month_of(common, payer)),
+                    user,
+                    MoreLines::default(),
+                )),
                 begins.max(until),
             );
         }
@@ -321,18 +334,19 @@ impl Billing {
         more: MoreLines,
     ) -> Money {
         let plans = common.plans_of(tenant).map(|plan| (ChargeKind::Plan, common.plan_price(tenant, plan).0));
-        let items = billable_items(common, commerce, tenant, tenant, more).into_iter();
+        let items = billable_items(common, commerce, (tenant, self.month_of(common, tenant)), tenant, more)
+            .into_iter();
         let items = items
             .map(|(item, (units, each))| (item.kind.product(), Money(each.0.saturating_mul(units.into()))));
         plans.chain(items).map(|(kind, fee)| self.with_added_tax(tenant, kind, fee)).sum()
     }
 }
 
-/// The items that `user` has now, at the prices of `payer`.
+/// The items that `user` has now, at the prices of `payer` in a month.
 fn billable_items(
     common: &Common,
     commerce: &Commerce,
-    payer: TenantId,
+    (payer, month): (TenantId, Month),
     user: TenantId,
     more: MoreLines,
 ) -> Billable {
@@ -354,7 +368,11 @@ fn billable_items(
     let plans = terms.plans.iter().filter_map(|name| common.find::<Plan>(TenantId::PROVIDER, name));
     // Only the reseller pays for a base plan.
     for plan in plans.flat_map(|plan| plan.with_base(common).take(if payer == user { 1 } else { 2 })) {
-        let each = if payer == user { common.plan_price(user, plan).1 } else { plan.reseller_per_extension };
+        let each = if payer == user {
+            common.plan_price_in(user, plan, month).1
+        } else {
+            plan.reseller_per_extension
+        };
         if each > Money(0) {
             let beyond = extensions().saturating_sub(plan.included_extensions);
             add(FeeKind::Extensions, &plan.name, "", beyond, each);

@@ -25,8 +25,11 @@ impl Billing {
     ) {
         let active = common.tenant(tenant).filter(|config| !config.is_staged());
         let plans = active.and_then(|config| config.account.as_ref()).map(|terms| &terms.plans);
-        let wanted: Vec<(String, Money)> =
-            plans.into_iter().flatten().map(|name| plan_fee(common, tenant, name)).collect();
+        let wanted: Vec<(String, Money)> = plans
+            .into_iter()
+            .flatten()
+            .map(|name| (name.clone(), self.plan_fee(common, tenant, name)))
+            .collect();
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
         // After time was set back, a change must not reach into the time that the month's earlier plans have.
         let changes = account.subscriptions.iter().map(|had| had.until.unwrap_or(had.since));
@@ -101,6 +104,12 @@ impl Billing {
                 was = "pays for calls that are up: wait until they have ended"
             ));
         }
+        if account.contracts.has_prepaid() {
+            return Some(reason!(
+                AccountUnsettled,
+                "has fees that are paid in advance: end them, and wait for their credit at the month's end"
+            ));
+        }
         let gets_invoices = common.tenant(tenant)?.account.as_ref()?.invoices.is_some();
         let is_used =
             account.month.spent != Money(0) || account.free_s > 0 || !account.subscriptions.is_empty();
@@ -137,7 +146,7 @@ impl Billing {
         let continuing: Vec<PlanSubscription> = continuing
             .map(|one| PlanSubscription {
                 since: until,
-                monthly: plan_fee(common, tenant, &one.plan).1,
+                monthly: self.plan_fee(common, tenant, &one.plan),
                 ..one.clone()
             })
             .collect();
@@ -147,12 +156,19 @@ impl Billing {
         // A plan that starts with the next month gets no line in this one.
         let had =
             had.into_iter().filter(|one| one.since < until || legacy::lists_future_plans(common)).collect();
-        let month = ClosedMonth { from, until, subscriptions: had, fees, period: None };
+        let (mut month, next) = (ClosedMonth::new((from, until), had, fees), account.month_start);
+        self.apply_terms(common, tenant, &mut month, Some(next));
+        let Some(account) = self.accounts.get_mut(&tenant) else { return };
         if account.has_books() {
             account.close_period(month, until);
         } else if account.closed_months.len() < CLOSED_MAX {
             account.closed_months.push(month);
         }
+    }
+
+    fn plan_fee(&self, common: &Common, tenant: TenantId, name: &str) -> Money {
+        let plan = common.find::<Plan>(TenantId::PROVIDER, name);
+        plan.map_or(Money(0), |plan| common.plan_price_in(tenant, plan, self.month_of(common, tenant)).0)
     }
 
     pub(super) fn take_closed_month(
@@ -176,11 +192,6 @@ impl Common {
         let mut plans = terms.plans.iter().filter_map(|name| self.find::<Plan>(TenantId::PROVIDER, name));
         plans.find(|plan| plan.free_minutes > 0)
     }
-}
-
-fn plan_fee(common: &Common, tenant: TenantId, name: &str) -> (String, Money) {
-    let plan = common.find::<Plan>(TenantId::PROVIDER, name);
-    (name.to_owned(), plan.map_or(Money(0), |plan| common.plan_price(tenant, plan).0))
 }
 
 pub(super) fn mail_invoice(state: &mut State, tenant: TenantId, number: &str) {

@@ -63,6 +63,7 @@ impl State {
             } else if is_due {
                 super::calendar::move_back(self, bounds);
             }
+            self.announce_prices(step, *tenant);
         }
         Ok(Reply::Done)
     }

@@ -70,6 +70,9 @@ pub enum ReversedSubject {
     /// A one-time fee with this text.
     #[n(4)]
     Fee(#[n(1)] String),
+    /// Monthly fees in advance.
+    #[n(5, since = 7)]
+    Advance,
 }
 
 impl ReversedSubject {

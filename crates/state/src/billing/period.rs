@@ -256,7 +256,7 @@ impl ClosedMonth {
             |one: &BillingPeriod| one.unbilled != Unbilled::default() || one.coverage.legacy.is_some();
         let period = self.period.filter(|one| one.treatment.is_invoiced() && has_charges(one))?;
         let period = Some(BillingPeriod { from: now, until: now, ..period });
-        Some(ClosedMonth { from: now, until: now, subscriptions: Vec::new(), fees: Vec::new(), period })
+        Some(ClosedMonth { period, ..ClosedMonth::new((now, now), Vec::new(), Vec::new()) })
     }
 }
 
@@ -380,13 +380,7 @@ impl Account {
         let of_former = |issuer: &String| {
             let treatment = Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() });
             let period = Some(self.running_period(treatment, &month, until));
-            ClosedMonth {
-                from: month.from,
-                until: month.until,
-                subscriptions: Vec::new(),
-                fees: Vec::new(),
-                period,
-            }
+            ClosedMonth { period, ..ClosedMonth::new((month.from, month.until), Vec::new(), Vec::new()) }
         };
         let former = self.books.unbilled.keys().filter(|issuer| **issuer != treatment.issuer);
         let former: Vec<ClosedMonth> = former.map(of_former).collect();
@@ -460,12 +454,34 @@ impl Billing {
         let at = common.time.max(from).max(account.books.since).min(until);
         let fees = self.split_meters(tenant, at);
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
-        let subscriptions = account.split_subscriptions(at);
-        let is_empty = fees.is_empty() && subscriptions.is_empty() && account.books.unbilled.is_empty();
-        account.close_period(ClosedMonth { from, until, subscriptions, fees, period: None }, at);
+        let mut month = ClosedMonth::new((from, until), account.split_subscriptions(at), fees);
+        self.apply_terms(common, tenant, &mut month, None);
+        let Some(account) = self.accounts.get_mut(&tenant) else { return };
+        let has_fees =
+            !month.fees.is_empty() || !month.subscriptions.is_empty() || month.settlement.is_some();
+        let is_empty = !has_fees && account.books.unbilled.is_empty();
+        account.close_period(month, at);
         if is_empty {
             account.closed_months.pop();
         }
+    }
+
+    /// Closes a period with the charges so far. It has the monthly fees too if all of them have ended. Returns `None` if
+    /// there is nothing to invoice.
+    pub(super) fn close_for_invoice(&mut self, common: &Common, tenant: TenantId) -> Option<&Account> {
+        let is_metered = self.meters_of(tenant).any(|(_, meter)| meter.quantity > 0);
+        let account = self.accounts.get_mut(&tenant).filter(|one| one.month_start > ClusterTime(0))?;
+        let (waiting, since) = (account.closed_months.len(), account.books.since);
+        if !is_metered && account.subscriptions.iter().all(|one| one.until.is_some()) {
+            self.end_period_early(common, tenant);
+        } else if account.books.unbilled.values().any(|sums| *sums != Unbilled::default()) {
+            let (from, until) = (account.month_start, account.month.ends);
+            let at = common.time.max(from).max(since).min(until);
+            account.close_period(ClosedMonth::new((from, until), Vec::new(), Vec::new()), at);
+            // The month's own invoice still has the fees of this time.
+            account.books.since = since;
+        }
+        self.accounts.get(&tenant).filter(|account| account.closed_months.len() > waiting)
     }
 
     /// The running month as it would close if nothing changed. `None` until the account's first month is opened.
@@ -473,7 +489,8 @@ impl Billing {
         let account = self.with_books(common, tenant).filter(|one| one.month_start > ClusterTime(0))?;
         let (from, until) = (account.month_start, account.month.ends);
         let (subscriptions, fees) = (account.subscriptions.clone(), self.fees_until(tenant, until));
-        let month = ClosedMonth { from, until, subscriptions, fees, period: None };
+        let mut month = ClosedMonth::new((from, until), subscriptions, fees);
+        self.terms_after(common, tenant, &mut month, Some(until));
         let period = Some(account.running_period(account.books.treatment.clone()?, &month, until));
         Some(ClosedMonth { period, ..month })
     }

@@ -9,6 +9,7 @@ use super::address::check_line;
 use super::rate_deck::{check_currency, check_currency_of_payers};
 use super::terms::is_default;
 use crate::billing::money::Money;
+use crate::billing::{Charged, DatedPrice};
 use crate::bounds::{PLANS_MAX, excerpt};
 use crate::commerce::catalog::product::check_prices;
 use crate::config::{Common, Kind, Reference, ResaleItem, Resource, ValidationError, check_name};
@@ -85,6 +86,19 @@ pub struct Plan {
     #[n(15, since = 5)]
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub base: String,
+    /// Charged. `in_advance` puts the monthly fees on the invoice at the start of their period, and credits a part that
+    /// stays unused. If omitted, it is `in_arrears`.
+    #[n(16, since = 7)]
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub charged: Charged,
+    /// Billing period. The months that are charged in advance at a time: 1, 3, 6 or 12. If omitted, it is 1. Example: `3`.
+    #[n(17, since = 7)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period_months: Option<u32>,
+    /// Dated prices. Each replaces the prices before it from its date on. Tandem mails a notice to the plan's tenants.
+    #[n(18, since = 7)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub prices: Vec<DatedPrice>,
 }
 
 impl Default for Plan {
@@ -105,6 +119,9 @@ impl Default for Plan {
             reseller_per_extension: Money(0),
             reseller: String::new(),
             base: String::new(),
+            charged: Charged::InArrears,
+            period_months: None,
+            prices: Vec::new(),
         }
     }
 }
@@ -220,6 +237,8 @@ impl Resource for Plan {
             ("reseller_monthly", self.reseller_monthly),
             ("reseller_per_extension", self.reseller_per_extension),
         ])?;
+        self.charged.check(self.period_months)?;
+        DatedPrice::check(&self.prices)?;
         if self.free_minutes > FREE_MINUTES_MAX {
             return Err(ValidationError::new(
                 "free_minutes",

@@ -223,6 +223,11 @@ impl Treatment {
         amount.share(self.added_percent(kind), WHOLE)
     }
 
+    /// A price without the tax that it includes.
+    pub(super) fn without_included_tax(&self, kind: ChargeKind, amount: Money) -> Money {
+        amount.share(WHOLE, WHOLE.plus(self.percent_on(kind)).minus(self.added_percent(kind)))
+    }
+
     /// The price of the calls or SMS that `funds` pay for, together with their added tax.
     pub(super) fn usage_within(&self, funds: Money) -> Money {
         let percent = self.most_added_percent(ChargeKind::Calls).max(self.added_percent(ChargeKind::Sms));

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use super::address::check_line;
 use super::issuer::check_address;
 use crate::billing::money::Money;
-use crate::billing::{Surcharge, Tax, TaxCategory, check_peppol_id};
+use crate::billing::{AgreedPrice, Discount, Surcharge, Tax, TaxCategory, check_peppol_id};
 use crate::config::{
     Kind, Plan, PostalAddress, RateDeck, Reference, ValidationError, check_email, check_vat_id,
 };
@@ -84,6 +84,18 @@ pub struct AccountSettings {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub survival_allowance: Option<Money>,
+    /// Discounts. Percentages off the monthly fees; 100 gives free months. If omitted, an existing account keeps its
+    /// list, and `[]` removes it.
+    #[n(85, since = 7)]
+    #[field(kept)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub discounts: Option<Vec<Discount>>,
+    /// Agreed prices. This customer's own monthly fees of plans and products. If omitted, an existing account keeps its
+    /// list, and `[]` removes it.
+    #[n(86, since = 7)]
+    #[field(kept)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub prices: Option<Vec<AgreedPrice>>,
 }
 
 /// The issuer, recipient and tax rate of a tenant's invoices.
@@ -307,6 +319,8 @@ impl Default for AccountSettings {
             inbound_rate_deck: None,
             strict_classes: None,
             survival_allowance: None,
+            discounts: None,
+            prices: None,
         }
     }
 }
@@ -342,6 +356,8 @@ impl AccountSettings {
             return error(reason!(OutOfRange as negative, "has a survival allowance below zero"));
         }
         self.guard.check("account")?;
+        Discount::check(self.discounts.as_deref().unwrap_or_default())?;
+        AgreedPrice::check(self.prices.as_deref().unwrap_or_default())?;
         if self.allow.contains(&NumberClass::Stream) {
             return error(reason!(
                 NotApplicable,
@@ -387,7 +403,10 @@ impl AccountSettings {
         let issuer = self.invoices.iter().map(move |invoices| to(Kind::Issuer, &invoices.issuer));
         let dunning =
             self.invoices.iter().flat_map(|one| Reference::unless_empty(Kind::DunningPolicy, &one.dunning));
-        deck.chain(plans).chain(issuer).chain(dunning)
+        deck.chain(plans)
+            .chain(issuer)
+            .chain(dunning)
+            .chain(self.prices.iter().flatten().map(AgreedPrice::reference))
     }
 
     /// Checks that the decks and plans are in the tenant's currency, and that at most one plan has free minutes.

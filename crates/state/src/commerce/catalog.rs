@@ -7,6 +7,7 @@ pub(crate) mod product;
 pub(crate) mod redirect_service;
 pub(crate) mod resale_price;
 
+use crate::billing::contract::Month;
 use crate::billing::money::Money;
 use crate::config::{Addon, Common, Plan, Product, ProductKind, ResaleItem, ResalePrice};
 use crate::ids::TenantId;
@@ -21,9 +22,11 @@ pub struct Price {
 }
 
 impl Common {
-    /// A tenant's price of a product: its reseller's price, or else the list price.
+    /// A tenant's price of a product: the agreed one, its reseller's, or else the list price.
     pub fn price(&self, tenant: TenantId, product: &Product) -> Price {
-        self.retail_price(self.reseller(tenant), product)
+        let usual = self.retail_price(self.reseller(tenant), product);
+        let agreed = self.agreed_prices(tenant).find(|one| one.product == product.name);
+        Price { monthly: agreed.and_then(|one| one.monthly).unwrap_or(usual.monthly), ..usual }
     }
 
     /// The price of a product for the customers of a reseller, or for direct customers.
@@ -38,14 +41,26 @@ impl Common {
 
     /// A tenant's monthly fee of a plan, and its price per further extension.
     pub fn plan_price(&self, tenant: TenantId, plan: &Plan) -> (Money, Money) {
-        self.retail_plan_price(self.reseller(tenant), plan)
+        self.plan_price_in(tenant, plan, Month::in_utc(self.time))
+    }
+
+    pub(crate) fn plan_price_in(&self, tenant: TenantId, plan: &Plan, month: Month) -> (Money, Money) {
+        let (monthly, each) = self.retail_plan_price_in(self.reseller(tenant), plan, month);
+        let agreed = self.agreed_prices(tenant).find(|one| one.plan == plan.name);
+        agreed.map_or((monthly, each), |own| {
+            (own.monthly.unwrap_or(monthly), own.per_extension.unwrap_or(each))
+        })
     }
 
     /// Like [`crate::config::Common::plan_price`], for the customers of a reseller, or for direct customers.
     pub fn retail_plan_price(&self, reseller: Option<TenantId>, plan: &Plan) -> (Money, Money) {
+        self.retail_plan_price_in(reseller, plan, Month::in_utc(self.time))
+    }
+
+    fn retail_plan_price_in(&self, reseller: Option<TenantId>, plan: &Plan, month: Month) -> (Money, Money) {
+        let (monthly, each) = plan.list_price(month);
         let own = resale_price(self, reseller, ResaleItem::Plan, &plan.name);
-        let per_extension = own.and_then(|own| own.per_extension).unwrap_or(plan.per_extension);
-        (own.and_then(|own| own.monthly).unwrap_or(plan.monthly), per_extension)
+        own.map_or((monthly, each), |own| (own.monthly.unwrap_or(monthly), own.per_extension.unwrap_or(each)))
     }
 
     /// The plans that a tenant has.

@@ -106,6 +106,8 @@ pub enum Topic {
     /// A bank transfer was booked by mistake.
     #[n(90, since = 7)]
     PaymentCancelled(#[n(1)] u64),
+    #[n(91, since = 7)]
+    ComingPrices,
 }
 
 impl Commerce {

@@ -3,6 +3,7 @@
 mod calls;
 mod credit_notes;
 mod details;
+mod issue;
 mod pages;
 mod preview;
 
@@ -45,6 +46,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     calls::add_to(table);
     credit_notes::add_to(table);
     details::add_to(table);
+    issue::add_to(table);
     preview::add_to(table);
 }
 

@@ -9,11 +9,11 @@ use tandem_api_core::response::JsonResponse;
 use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use tandem_api_core::session::Session;
 use tandem_api_core::views::commerce::catalog::{
-    CatalogPlanView, CatalogProductView, CatalogView, NextPlanView, SubscriptionKind, SubscriptionView,
-    SubscriptionsView, price_text,
+    CatalogPlanView, CatalogProductView, CatalogView, ComingPriceView, NextPlanView, SubscriptionKind,
+    SubscriptionView, SubscriptionsView, price_text,
 };
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{ChargeKind, FeeKind, Meter, MeterKey, Treatment};
+use tandem_state::billing::{ChargeKind, FeeItem, FeeKind, Meter, MeterKey, Treatment};
 use tandem_state::commerce::{PlanChange, Standing, TenantAction};
 use tandem_state::config::{Addon, Extension, Number, Plan, Product, Resource, Tenant, UserRole};
 use tandem_state::{State, TenantId};
@@ -70,6 +70,8 @@ fn public_plans(state: &State, id: TenantId, tenant: &Tenant) -> Vec<CatalogPlan
     let mut plans: Vec<&Plan> = all.filter(|plan| plan.public && plan.currency == tenant.currency).collect();
     plans.sort_by_key(|plan| state.plan_price(id, plan));
     let view = |plan: &Plan| CatalogPlanView {
+        monthly: price_text(state.plan_price(id, plan).0, &plan.currency),
+        per_extension: price_text(state.plan_price(id, plan).1, &plan.currency),
         subscribed: tenant.account.as_ref().is_some_and(|terms| terms.plans.contains(&plan.name)),
         starts_next_month: PlanChange::of(&state.common, &state.billing, id, plan) == PlanChange::NextMonth,
         ..CatalogPlanView::of(state, state.reseller(id), plan)
@@ -80,8 +82,12 @@ fn public_plans(state: &State, id: TenantId, tenant: &Tenant) -> Vec<CatalogPlan
 fn product_view(session: &Session, tenant: TenantId, product: &Product) -> CatalogProductView {
     let state = &*session.view;
     let subscribed = state.find::<Addon>(tenant, &product.name).is_some();
-    let view =
-        CatalogProductView { subscribed, ..CatalogProductView::of(state, state.reseller(tenant), product) };
+    let monthly = price_text(state.price(tenant, product).monthly, &product.currency);
+    let view = CatalogProductView {
+        subscribed,
+        monthly,
+        ..CatalogProductView::of(state, state.reseller(tenant), product)
+    };
     if session.identity.role >= UserRole::Reseller { view.with_wholesale(product) } else { view }
 }
 
@@ -124,7 +130,21 @@ fn subscriptions_of(session: &Session, tenant: &str) -> Result<SubscriptionsView
     let (items, fees): (Vec<SubscriptionView>, Vec<Money>) = plans.chain(meters).unzip();
     let (currency, monthly) = (tenant.currency.clone(), price_text(fees.into_iter().sum(), &tenant.currency));
     let next_plan = NextPlanView::of(state, id);
-    Ok(SubscriptionsView { currency, tax_is_added: is_tax_added(tenant), monthly, items, next_plan })
+    let (tax_is_added, coming_prices) = (is_tax_added(tenant), ComingPriceView::all_of(state, id, &currency));
+    let discounts = tenant.account.as_ref().and_then(|terms| terms.discounts.clone()).unwrap_or_default();
+    Ok(SubscriptionsView { currency, tax_is_added, monthly, items, next_plan, coming_prices, discounts })
+}
+
+/// The last day that is charged in advance, and the price of a unit: that of the advance, or else `monthly`.
+fn advance(
+    state: &State,
+    payer: TenantId,
+    (customer, item): (&str, &FeeItem),
+    monthly: Money,
+) -> (Option<String>, Money) {
+    let prepaid =
+        state.billing.accounts().get(&payer).and_then(|account| account.prepaid_until(customer, item));
+    prepaid.map_or((None, monthly), |(day, price)| (Some(day.to_string()), price))
 }
 
 fn plan_subscription(state: &State, tenant: TenantId, plan: &Plan) -> (SubscriptionView, Money) {
@@ -132,6 +152,8 @@ fn plan_subscription(state: &State, tenant: TenantId, plan: &Plan) -> (Subscript
         state.billing.accounts().get(&tenant).into_iter().flat_map(|account| &account.subscriptions);
     let running = running.find(|one| one.plan == plan.name && one.until.is_none());
     let fee = running.map_or_else(|| state.plan_price(tenant, plan).0, |one| one.monthly);
+    let item = FeeItem { kind: FeeKind::Plan, name: plan.name.clone(), number: String::new() };
+    let (charged_until, fee) = advance(state, tenant, ("", &item), fee);
     let view = SubscriptionView {
         kind: SubscriptionKind::Plan,
         name: plan.name.clone(),
@@ -142,6 +164,8 @@ fn plan_subscription(state: &State, tenant: TenantId, plan: &Plan) -> (Subscript
         unit_price: price_text(fee, &plan.currency),
         monthly: price_text(fee, &plan.currency),
         can_cancel: false,
+        months_in_advance: state.months_in_advance(&item),
+        charged_until,
     };
     (view, fee)
 }
@@ -168,7 +192,8 @@ fn metered_subscription(
             (SubscriptionKind::Addon, product(), may_cancel(session, *user, addon))
         }
     };
-    let fee = Money(meter.monthly.0.saturating_mul(meter.quantity.into()));
+    let (charged_until, each) = advance(state, *payer, (&meter.customer, item), meter.monthly);
+    let fee = Money(each.0.saturating_mul(meter.quantity.into()));
     let view = SubscriptionView {
         kind,
         name: item.name.clone(),
@@ -176,9 +201,11 @@ fn metered_subscription(
         number: Some(item.number.clone()).filter(|number| !number.is_empty()),
         customer: (payer != user).then(|| meter.customer.clone()),
         quantity: meter.quantity,
-        unit_price: price_text(meter.monthly, currency),
+        unit_price: price_text(each, currency),
         monthly: price_text(fee, currency),
         can_cancel: can_cancel && payer == user,
+        months_in_advance: state.months_in_advance(item),
+        charged_until,
     };
     (view, fee)
 }

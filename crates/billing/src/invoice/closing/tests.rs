@@ -1,6 +1,7 @@
 //! Runs a provider through its months. The books' identities are checked after each command.
 
 mod clock;
+mod contracts;
 mod corrections;
 mod older;
 mod periods;

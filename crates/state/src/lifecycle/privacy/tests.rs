@@ -217,7 +217,7 @@ fn a_cdr_expires_only_when_it_is_old_fed_and_invoiced() {
         .insert(ACME, Account { month_start: ClusterTime(50_000), ..Account::default() });
     assert!(may_expire(&billed, &record));
     let (from, until) = (ClusterTime(0), ClusterTime(50_000));
-    let month = ClosedMonth { from, until, subscriptions: Vec::new(), fees: Vec::new(), period: None };
+    let month = ClosedMonth::new((from, until), Vec::new(), Vec::new());
     let account = billed.billing.edit().accounts.get_mut(&ACME).unwrap();
     account.closed_months.push(month);
     account.balance = Money(-5);

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
+use tandem_state::billing::{Discount, PriceNotice};
 use tandem_state::config::{Plan, Product, ProductKind};
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
@@ -61,6 +62,9 @@ pub struct CatalogPlanView {
     /// Starts next month. The plan costs less than the tenant's, so an order for it takes effect at the month's end.
     #[serde(default)]
     pub starts_next_month: bool,
+    /// Months in advance. The months that are charged in advance at a time; 0 for a fee in arrears. Example: `1`.
+    #[serde(default)]
+    pub months_in_advance: u32,
 }
 
 /// A downgrade that starts with the next month.
@@ -110,6 +114,7 @@ impl CatalogPlanView {
             features: plan.features.clone(),
             subscribed: false,
             starts_next_month: false,
+            months_in_advance: plan.charged.months(plan.period_months),
         }
     }
 }
@@ -129,6 +134,9 @@ pub struct CatalogProductView {
     pub setup: String,
     /// Monthly fee. The price of a whole month. Example: `"1.00"`.
     pub monthly: String,
+    /// Months in advance. The months that are charged in advance at a time; 0 for a fee in arrears. Example: `1`.
+    #[serde(default)]
+    pub months_in_advance: u32,
     /// Porting fee. For numbers: the one-time price of a completed port. Example: `"10.00"`.
     pub porting: String,
     /// Price per extension. The monthly fee applies to each of the tenant's extensions.
@@ -168,6 +176,7 @@ impl CatalogProductView {
             description: product.description.clone(),
             setup: text(price.setup),
             monthly: text(price.monthly),
+            months_in_advance: product.charged.months(product.period_months),
             porting: text(price.porting),
             per_extension: product.per_extension,
             prefixes: product.prefixes.clone(),
@@ -226,6 +235,40 @@ pub struct SubscriptionView {
     pub monthly: String,
     /// Can cancel. The caller may end the subscription, by deleting the number or add-on.
     pub can_cancel: bool,
+    /// Months in advance. The months that are charged in advance at a time; 0 for a fee in arrears. Example: `1`.
+    #[serde(default)]
+    pub months_in_advance: u32,
+    /// Charged until. The last day that is charged in advance. Until then `unit_price` is that of the advance, less
+    /// discounts. Example: `"2028-03-31"`.
+    #[serde(default)]
+    #[schema(format = Date)]
+    pub charged_until: Option<String>,
+}
+
+/// A coming change of a plan's prices.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ComingPriceView {
+    /// Plan. The name of the plan. Example: `"office"`.
+    pub plan: String,
+    /// First day. The prices apply from this day on. Example: `"2028-04-01"`.
+    #[schema(format = Date)]
+    pub from: String,
+    /// Monthly fee. The new price of a whole month. Example: `"22.00"`.
+    pub monthly: String,
+    /// Price per extension. The new monthly fee of each further extension. Example: `"3.30"`.
+    pub per_extension: String,
+}
+
+impl ComingPriceView {
+    pub fn all_of(state: &State, tenant: TenantId, currency: &str) -> Vec<ComingPriceView> {
+        let view = |one: PriceNotice| ComingPriceView {
+            plan: one.plan,
+            from: one.from.to_string(),
+            monthly: price_text(one.monthly, currency),
+            per_extension: price_text(one.per_extension, currency),
+        };
+        state.billing.coming_prices(state, tenant).into_iter().map(view).collect()
+    }
 }
 
 /// Everything that a tenant pays for monthly at present.
@@ -242,4 +285,10 @@ pub struct SubscriptionsView {
     /// Next plan. The downgrade that starts with the next month, if the tenant has ordered one.
     #[serde(default)]
     pub next_plan: Option<NextPlanView>,
+    /// Coming prices. The dated changes of the prices of the tenant's plans.
+    #[serde(default)]
+    pub coming_prices: Vec<ComingPriceView>,
+    /// Discounts. The percentages that the invoices take off the monthly fees.
+    #[serde(default)]
+    pub discounts: Vec<Discount>,
 }

@@ -12,17 +12,17 @@ use crate::accounting::period::{Cut, Period, date_of};
 use crate::accounting::reports::{Aged, Levy};
 use crate::accounting::transaction::{Subject, Transaction};
 
-fn day(text: &str) -> Day {
+pub(super) fn day(text: &str) -> Day {
     format!("2027-{text}").parse().unwrap()
 }
 
-fn period(since: &str, until: &str) -> Period {
+pub(super) fn period(since: &str, until: &str) -> Period {
     let [since, until] = [since, until].map(|text| Cut::before_day(day(text), None));
     Period { since, until, zone: None }
 }
 
 /// The credit of each account.
-fn sums(all: impl IntoIterator<Item = Transaction>) -> BTreeMap<String, Money> {
+pub(super) fn sums(all: impl IntoIterator<Item = Transaction>) -> BTreeMap<String, Money> {
     let mut sums = BTreeMap::<String, Money>::new();
     for (account, amount) in
         all.into_iter().filter(|one| one.subject != Subject::BroughtForward).flat_map(|one| one.postings)
@@ -34,12 +34,12 @@ fn sums(all: impl IntoIterator<Item = Transaction>) -> BTreeMap<String, Money> {
 }
 
 impl Provider {
-    fn books<'a>(&'a self, period: &'a Period) -> Books<'a> {
+    pub(super) fn books<'a>(&'a self, period: &'a Period) -> Books<'a> {
         Books { state: &self.state, source: &self.ledger, period, now: self.state.time }
     }
 
     /// The sum that the journal of a period credits to the accounts that begin so.
-    fn credited(&self, accounts: &str, period: &Period) -> String {
+    pub(super) fn credited(&self, accounts: &str, period: &Period) -> String {
         let all = self.books(period).journal([ACME].into_iter(), None).flat_map(|item| item.unwrap().1);
         sums(all)
             .into_iter()

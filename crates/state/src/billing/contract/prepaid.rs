@@ -1,0 +1,377 @@
+//! Fees in advance. Meters count each fee as if it were due in arrears. At the month's end, a settlement sets that use
+//! against what is prepaid, and charges the months ahead.
+
+use std::collections::BTreeMap;
+
+use tandem_encoding::Record;
+
+use super::discount::Span;
+use super::{Discount, Month, PriceNotice};
+use crate::billing::money::Money;
+use crate::billing::{Account, Billing, ClosedMonth, Day, FeeItem, FeeKind, Treatment};
+use crate::config::{Common, Plan};
+use crate::ids::{ClusterTime, TenantId};
+use crate::tables::OrdMap;
+
+/// The customer's name if a reseller pays, and the item.
+type Key = (String, FeeItem);
+type Prepayments = OrdMap<Key, Prepaid>;
+
+/// What an account has paid ahead, and the coming prices of which it has been told.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct Contracts {
+    #[n(1)]
+    prepaid: Prepayments,
+    #[n(2)]
+    pub(super) announced: Vec<PriceNotice>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+struct Prepaid {
+    #[n(1)]
+    units: u32,
+    /// The running month, and the rest of the period.
+    #[n(2)]
+    months: Vec<PrepaidMonth>,
+    /// The end of the month whose invoice has charged the period.
+    #[n(3)]
+    charged: ClusterTime,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+struct PrepaidMonth {
+    /// The price of one unit, less discounts.
+    #[n(1)]
+    price: Money,
+    /// The amount that is charged for all units, and not credited.
+    #[n(2)]
+    paid: Money,
+    /// `paid` without tax, as it is booked as deferred revenue.
+    #[n(3)]
+    deferred: Money,
+}
+
+/// The effect of an account's terms on the invoice of one month.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Settlement {
+    #[n(1)]
+    pub lines: Vec<TermLine>,
+    /// The deferred revenue that the month has earned.
+    #[n(2)]
+    released: Money,
+    /// The revenue that the invoice defers to later months.
+    #[n(3)]
+    deferred: Money,
+    /// Needed if the month is never billed, because time is set back.
+    #[n(4)]
+    former: Prepayments,
+}
+
+/// The reason for a [`TermLine`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
+pub enum TermKind {
+    /// More or less of a prepaid month was used.
+    #[n(1)]
+    Difference,
+    /// Months ahead are charged, or credited.
+    #[n(2)]
+    Advance,
+    /// This percentage comes off the month's other fees of the item's kind.
+    #[n(3)]
+    Discount(#[n(1)] Money),
+}
+
+/// An amount on an invoice that follows from the terms. It is negative for a credit.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct TermLine {
+    #[n(1)]
+    pub kind: TermKind,
+    /// The customer's name, if a reseller pays.
+    #[n(2)]
+    pub customer: String,
+    #[n(3)]
+    pub item: FeeItem,
+    #[n(4)]
+    pub first: Day,
+    #[n(5)]
+    pub last: Day,
+    /// The units that are charged or credited ahead; otherwise 1.
+    #[n(6)]
+    pub units: u32,
+    #[n(7)]
+    pub amount: Money,
+    /// The discounts that are deducted in `amount`.
+    #[n(8)]
+    pub discount: Money,
+}
+
+fn count(number: impl TryInto<i64>) -> Money {
+    Money(number.try_into().unwrap_or(i64::MAX))
+}
+
+fn plan_key(plan: &str) -> Key {
+    (String::new(), FeeItem { kind: FeeKind::Plan, name: plan.to_owned(), number: String::new() })
+}
+
+impl PrepaidMonth {
+    /// The charge for using `used` in place of `prepaid`, both in units times `unit`. A credit returns what was paid.
+    fn difference(&self, prepaid: u64, used: u64, unit: u64) -> Money {
+        match used.checked_sub(prepaid) {
+            Some(more) => self.price.share(count(more), count(unit)),
+            None => self.paid.share(count(prepaid - used), count(prepaid)).negated(),
+        }
+    }
+}
+
+impl Contracts {
+    pub(in crate::billing) fn has_prepaid(&self) -> bool {
+        !self.prepaid.is_empty()
+    }
+
+    /// The revenue that is charged, and not earned yet.
+    pub fn deferred(&self) -> Money {
+        self.prepaid.values().flat_map(|one| &one.months).map(|month| month.deferred).sum()
+    }
+
+    /// Undoes a settlement whose month is not billed.
+    pub(in crate::billing) fn undo(&mut self, settlement: &Settlement) {
+        self.prepaid = settlement.former.clone();
+    }
+
+    /// A credit note has returned `part / whole` of the advance on the invoice for the month that ended at `charged`, so
+    /// that is not credited again if it stays unused. Returns the revenue that is no longer deferred.
+    pub(in crate::billing) fn credit(
+        &mut self,
+        charged: ClusterTime,
+        part: Money,
+        whole: Money,
+        currency: &str,
+    ) -> Money {
+        let (before, left) = (self.deferred(), |amount: Money| amount.minus(amount.share(part, whole)));
+        let own: Vec<Key> = self
+            .prepaid
+            .iter()
+            .filter(|(_, one)| one.charged == charged)
+            .map(|(key, _)| key.clone())
+            .collect();
+        for key in own {
+            for month in self.prepaid.get_mut(&key).into_iter().flat_map(|one| &mut one.months) {
+                (month.paid, month.deferred) = (left(month.paid), left(month.deferred).rounded(currency));
+            }
+        }
+        before.minus(self.deferred())
+    }
+}
+
+impl Account {
+    /// The last day for which an item is paid in advance, and its price per unit in the running month.
+    pub fn prepaid_until(&self, customer: &str, item: &FeeItem) -> Option<(Day, Money)> {
+        let months = &self.contracts.prepaid.get(&(customer.to_owned(), item.clone()))?.months;
+        let last = Month::beginning(self.month_start).plus(months.len().checked_sub(1)?).last();
+        Some((last, months.first()?.price))
+    }
+}
+
+impl ClosedMonth {
+    /// The deferred revenue that the month has earned, and the revenue that its invoice defers.
+    pub(in crate::billing) fn deferrals(&self) -> (Money, Money) {
+        self.settlement.as_ref().map_or((Money(0), Money(0)), |one| (one.released, one.deferred))
+    }
+
+    /// Removes an item's fees, and returns its units times milliseconds.
+    fn take_use(&mut self, key: &Key) -> u64 {
+        let (from, until) = (self.from, self.until);
+        let plans = self.subscriptions.extract_if(.., |one| plan_key(&one.plan) == *key);
+        let plans = plans.map(|one| one.until.unwrap_or(until).min(until).since_ms(one.since.max(from)));
+        let fees = self.fees.extract_if(.., |fee| (&fee.customer, &fee.item) == (&key.0, &key.1));
+        plans.chain(fees.map(|fee| fee.unit_ms)).fold(0, u64::saturating_add)
+    }
+
+    fn spans(&self) -> impl Iterator<Item = Span> {
+        let span = |kind, cost, since: ClusterTime, until: ClusterTime| Span {
+            kind,
+            cost,
+            month: Month::beginning(self.from),
+            part: since.since_ms(self.from)..until.min(self.until).since_ms(self.from),
+            whole: self.until.since_ms(self.from),
+        };
+        let plans = self.subscriptions.iter();
+        let plans = plans.map(move |one| {
+            span(FeeKind::Plan, self.cost_of(one), one.since, one.until.unwrap_or(self.until))
+        });
+        plans.chain(
+            self.fees.iter().map(move |fee| span(fee.item.kind, self.cost_of_fee(fee), fee.from, fee.until)),
+        )
+    }
+}
+
+/// Settles one month of one account.
+struct Settler<'a> {
+    common: &'a Common,
+    tenant: TenantId,
+    treatment: &'a Treatment,
+    discounts: &'a [Discount],
+    /// The month that follows.
+    next: Month,
+    lines: Vec<TermLine>,
+    prepaid: Prepayments,
+}
+
+impl Settler<'_> {
+    fn add(
+        &mut self,
+        kind: TermKind,
+        key: &Key,
+        (first, last): (Day, Day),
+        units: u32,
+        amounts: (Money, Money),
+    ) {
+        let ((customer, item), (amount, discount)) = (key.clone(), amounts);
+        if !amount.is_zero() || !discount.is_zero() {
+            self.lines.push(TermLine { kind, customer, item, first, last, units, amount, discount });
+        }
+    }
+
+    fn days_ahead(&self, months: usize) -> (Day, Day) {
+        (self.next.first, self.next.plus(months.saturating_sub(1)).last())
+    }
+
+    fn month(&self, item: &FeeItem, price: Money, paid: Money) -> PrepaidMonth {
+        let currency = self.common.tenant(self.tenant).map_or("", |config| &config.currency);
+        let deferred = self.treatment.without_included_tax(item.kind.product(), paid).rounded(currency);
+        PrepaidMonth { price, paid, deferred }
+    }
+
+    /// Sets a prepaid item's use against its month, and the `units` that continue against the rest of its period.
+    fn use_up(&mut self, month: &mut ClosedMonth, key: &Key, prepaid: &Prepaid, units: u32) {
+        let Some((own, rest)) = prepaid.months.split_first() else { return };
+        let (had, whole, ended) =
+            (u64::from(prepaid.units), month.until.since_ms(month.from), Month::beginning(month.from));
+        let difference = own.difference(had.saturating_mul(whole), month.take_use(key), whole);
+        self.add(TermKind::Difference, key, (ended.first, ended.last()), 1, (difference, Money(0)));
+        let change = |one: &PrepaidMonth| one.difference(had, units.into(), 1);
+        let amounts = (rest.iter().map(change).sum(), Money(0));
+        self.add(TermKind::Advance, key, self.days_ahead(rest.len()), units.abs_diff(prepaid.units), amounts);
+        let changed = |one: &PrepaidMonth| match units == prepaid.units {
+            true => *one,
+            false => self.month(&key.1, one.price, one.paid.plus(change(one))),
+        };
+        if units > 0 && !rest.is_empty() {
+            let months = rest.iter().map(changed).collect();
+            self.prepaid.insert(key.clone(), Prepaid { units, months, charged: prepaid.charged });
+        }
+    }
+
+    /// Charges a new period of an item whose price is `monthly` now. Extensions end with their plan's period.
+    fn renew(&mut self, key: &Key, (units, monthly): (u32, Money), charged: ClusterTime) {
+        let (customer, item) = key;
+        let period = usize::try_from(self.common.months_in_advance(item)).unwrap_or(0);
+        if period == 0 || self.prepaid.contains_key(key) {
+            return;
+        }
+        let of_plan = self.prepaid.get(&(customer.clone(), FeeItem { kind: FeeKind::Plan, ..item.clone() }));
+        let period =
+            of_plan.filter(|_| item.kind == FeeKind::Extensions).map_or(period, |plan| plan.months.len());
+        let plan = self.common.find::<Plan>(TenantId::PROVIDER, &item.name).filter(|_| customer.is_empty());
+        let (mut months, mut discount) = (Vec::new(), Money(0));
+        for month in (0..period).map(|nth| self.next.plus(nth)) {
+            let list = match (item.kind, plan) {
+                (FeeKind::Plan, Some(plan)) => self.common.plan_price_in(self.tenant, plan, month).0,
+                (FeeKind::Extensions, Some(plan)) => self.common.plan_price_in(self.tenant, plan, month).1,
+                _ => monthly,
+            };
+            let off: Money = Span::whole(item.kind, list, month).less(self.discounts).sum();
+            let times_units = |price: Money| price.share(count(units), Money(1));
+            discount = discount.plus(times_units(off));
+            months.push(self.month(item, list.minus(off), times_units(list.minus(off))));
+        }
+        let amount = months.iter().map(|one| one.paid).sum();
+        self.add(TermKind::Advance, key, self.days_ahead(period), units, (amount, discount));
+        self.prepaid.insert(key.clone(), Prepaid { units, months, charged });
+    }
+
+    /// Adds a line for each discount and kind of the fees that are due in arrears.
+    fn discount(&mut self, month: &ClosedMonth) {
+        let mut sums: BTreeMap<(usize, FeeKind), Money> = BTreeMap::new();
+        for span in month.spans() {
+            for (nth, off) in span.less(self.discounts).enumerate() {
+                let sum = sums.entry((nth, span.kind)).or_default();
+                *sum = sum.minus(off);
+            }
+        }
+        for ((nth, kind), amount) in sums {
+            let Some(discount) = self.discounts.get(nth) else { continue };
+            let (key, days) = (
+                (String::new(), FeeItem { kind, ..FeeItem::FIRST }),
+                discount.days_in(Month::beginning(month.from)),
+            );
+            self.add(TermKind::Discount(discount.percent), &key, days, 1, (amount, Money(0)));
+        }
+    }
+}
+
+impl Billing {
+    /// The units and the price of each item that a tenant pays for at present.
+    fn continuing(&self, tenant: TenantId, account: &Account) -> BTreeMap<Key, (u32, Money)> {
+        let plans = account.subscriptions.iter().filter(|one| one.until.is_none());
+        let meters = self.meters_of(tenant).filter(|(_, meter)| meter.quantity > 0);
+        let meters = meters.map(|((.., item), meter)| {
+            ((meter.customer.clone(), item.clone()), (meter.quantity, meter.monthly))
+        });
+        plans.map(|one| (plan_key(&one.plan), (1, one.monthly))).chain(meters).collect()
+    }
+
+    /// Applies the account's terms to a month that ends, and returns them as they are afterwards. `next` is the start of
+    /// the month with which its fees continue. Without it, all that is prepaid and unused is credited.
+    pub(in crate::billing) fn terms_after(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        month: &mut ClosedMonth,
+        next: Option<ClusterTime>,
+    ) -> Option<Contracts> {
+        let account = self.accounts.get(&tenant)?;
+        let terms = common.tenant(tenant).and_then(|config| config.account.as_deref());
+        let mut settler = Settler {
+            common,
+            tenant,
+            treatment: self.treatment_of(tenant)?,
+            discounts: terms.and_then(|terms| terms.discounts.as_deref()).unwrap_or_default(),
+            next: Month::beginning(next.unwrap_or(month.until)),
+            lines: Vec::new(),
+            prepaid: OrdMap::new(),
+        };
+        let continuing = if next.is_some() { self.continuing(tenant, account) } else { BTreeMap::new() };
+        let former = &account.contracts.prepaid;
+        for (key, prepaid) in former.iter() {
+            settler.use_up(month, key, prepaid, continuing.get(key).map_or(0, |(units, _)| *units));
+        }
+        continuing.iter().for_each(|(key, present)| settler.renew(key, *present, month.until));
+        settler.discount(month);
+        let Settler { lines, prepaid, .. } = settler;
+        if lines.is_empty() && prepaid.is_empty() && former.is_empty() {
+            return None;
+        }
+        let contracts = Contracts { prepaid, announced: account.contracts.announced.clone() };
+        let released: Money =
+            former.values().filter_map(|one| one.months.first()).map(|one| one.deferred).sum();
+        let deferred = contracts.deferred().minus(account.contracts.deferred()).plus(released);
+        month.settlement = Some(Box::new(Settlement { lines, released, deferred, former: former.clone() }));
+        Some(contracts)
+    }
+
+    /// Like [`Billing::terms_after`], and keeps the result.
+    pub(in crate::billing) fn apply_terms(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        month: &mut ClosedMonth,
+        next: Option<ClusterTime>,
+    ) {
+        if let Some(contracts) = self.terms_after(common, tenant, month, next)
+            && let Some(account) = self.accounts.get_mut(&tenant)
+        {
+            account.contracts = contracts;
+        }
+    }
+}
