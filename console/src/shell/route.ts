@@ -26,7 +26,7 @@ export interface PageRoute {
   needs?: Operation;
   /** A further condition for the page. `tenant` is the tenant in the URL. */
   when?: (session: Session, tenant?: string) => boolean;
-  /** An entry is under "Settings" or "More", unless menu.ts puts it into the sidebar. */
+  /** An entry is under "Settings" or "More", unless menu.ts puts it into the sidebar. purposes/ has its line. */
   nav?: {
     group: NavGroup;
     label: string;

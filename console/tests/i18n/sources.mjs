@@ -18,7 +18,7 @@ export const STAFF_ONLY = `
   customers/page/RerateDialog customers/settings/OldSystem customers/settings/DeleteCustomer
   dashboard/AlertHistory dashboard/AlertSilences dashboard/AlertThresholds dashboard/GettingStarted
   pbx/phones/firmware/ pbx/phones/overrides/ privacy/Retention quality-reports/Deny shop/ports/ProgressDialog
-  sms/Gateway speech/PromptSet speech/Service stir/Profiles stir/fields stir/routes
+  shell/purposes/provider sms/Gateway speech/PromptSet speech/Service stir/Profiles stir/fields stir/routes
   system/access/Au system/access/Bans system/access/Staff system/access/Tokens system/access/roles
   system/settings/CdrFeeds system/settings/Inner system/settings/Mail system/settings/Settings system/settings/Spend
   system/settings/Sip
@@ -27,8 +27,17 @@ export const STAFF_ONLY = `
   .trim()
   .split(/\s+/);
 
-/** The service worker and the build have no catalogue, and the selector names each language in that language. */
-const WITHOUT_CATALOGUE = ["failover/worker", "failover/notifications", "i18n/numbering", "i18n/language"];
+/**
+ * The service worker and the build have no catalogue, the selector names each language in that language, and the
+ * search's words have a file for each language.
+ */
+const WITHOUT_CATALOGUE = [
+  "failover/worker",
+  "failover/notifications",
+  "i18n/numbering",
+  "i18n/language",
+  "shell/tasks/words/",
+];
 
 export const sourceFiles = () =>
   readdirSync(SOURCES, { recursive: true }).filter((path) => /\.tsx?$/.test(path) && !path.endsWith(".d.ts"));
