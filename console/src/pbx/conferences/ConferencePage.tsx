@@ -4,6 +4,7 @@ import { ConferencePanel } from "../../desk/ConferencePanel";
 import { t } from "../../i18n";
 import { FieldRow, Loaded, MultiPickerField, NumberField, SecretField, Section, SwitchField } from "../../kit";
 import { PhoneListField } from "../../kit/form/PhoneField";
+import { useUrlState } from "../../kit/hooks";
 import { pinError } from "../fields";
 import { toNumber } from "../names";
 import { RecordSwitch } from "../RecordSwitch";
@@ -67,6 +68,8 @@ function ConferenceForm({ room }: { room: Room }) {
 
 export default function ConferencePage() {
   const [tenant, name] = [useTenant(), useSavedName()];
+  // The search's task "Create a paging group" links here.
+  const blank = useUrlState("type")[0] === "paging" ? { ...BLANK, pages: true } : BLANK;
   const query = useGet("/v1/tenants/{tenant}/rooms/{key}", {
     path: { tenant, key: name ?? "" },
     enabled: Boolean(name),
@@ -84,7 +87,7 @@ export default function ConferencePage() {
   );
   return (
     <RoutedPage type={CONFERENCE}>
-      {name ? <Loaded query={query}>{saved}</Loaded> : <ConferenceForm room={BLANK} />}
+      {name ? <Loaded query={query}>{saved}</Loaded> : <ConferenceForm room={blank} />}
     </RoutedPage>
   );
 }
