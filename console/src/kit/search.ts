@@ -5,7 +5,7 @@ import type { ComboboxParsedItem, OptionsFilter } from "@mantine/core";
 /** The letters that Unicode does not decompose. */
 const LETTERS: Record<string, string> = { ß: "ss", æ: "ae", œ: "oe", ø: "o", ł: "l", đ: "d", ı: "i" };
 
-const fold = (text: string): string =>
+export const fold = (text: string): string =>
   text
     .normalize("NFD")
     .toLowerCase()

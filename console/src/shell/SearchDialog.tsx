@@ -16,9 +16,9 @@ const optionId = (index: number) => `search-result-${index}`;
 function Result({ result: { icon: Icon, label, detail, kind } }: { result: SearchResult }) {
   return (
     <>
-      <Icon size={17} />
+      <Icon size={17} style={{ flex: "none" }} />
       <Box flex={1} miw={0}>
-        <Text size="sm" fw={550} truncate>
+        <Text size="sm" fw={550} lineClamp={2}>
           {label}
         </Text>
         <Text size="xs" c="dimmed" truncate>
@@ -37,9 +37,10 @@ function SearchBox({ tenant, onClose }: Props) {
   const [text, setText] = useState("");
   const [selected, setSelected] = useState(0);
   const { results, error, isLoading } = useSearchResults(text.trim(), tenant);
-  const open = ({ href }: SearchResult) => {
+  const open = ({ href, isExternal }: SearchResult) => {
     onClose();
-    navigate(href);
+    if (isExternal) window.open(href, "_blank", "noopener");
+    else navigate(href);
   };
   const onKeyDown = (event: KeyboardEvent) => {
     const step = { ArrowDown: 1, ArrowUp: results.length - 1, Enter: 0 }[event.key];
@@ -53,7 +54,7 @@ function SearchBox({ tenant, onClose }: Props) {
   };
   const hint = text.trim()
     ? t("Nothing matches.")
-    : t("Find a customer, number, extension, MAC address, user, call or page.");
+    : t("Find a customer, number, extension, MAC address, user, call or page, or ask how to do something.");
   return (
     <Stack gap="xs">
       <TextInput

@@ -1,6 +1,7 @@
-// Turns the server's search hits and the console's own pages into links.
+// Turns the server's search hits, the console's own pages and its tasks into links.
 
 import { useDebouncedValue } from "@mantine/hooks";
+import { useQuery } from "@tanstack/react-query";
 import {
   ArrowRightLeft,
   Building2,
@@ -24,12 +25,15 @@ import { formatPhone } from "../kit/format";
 import { tenantPath } from "../kit/hooks";
 import { useName, useTenantNames } from "../kit/names";
 import { matchesSearch, withoutGrouping } from "../kit/search";
+import { useMenu } from "./menu";
 import { navEntries } from "./registry";
 
 type Hit = Schemas["SearchResultView"];
 
 export interface SearchResult {
   href: string;
+  /** The link leaves the console, and opens a new browser tab. */
+  isExternal?: boolean;
   icon: LucideIcon;
   kind: string;
   label: string;
@@ -80,6 +84,13 @@ function callRecordsOf(session: Session, text: string, tenant?: string): SearchR
   ];
 }
 
+const GUIDE = {
+  queryKey: ["search-guide"],
+  queryFn: async () => (await import("./tasks/results")).loadGuide(),
+  staleTime: Infinity,
+  meta: { constant: true },
+};
+
 export function useSearchResults(text: string, tenant?: string) {
   const session = useSession();
   const [q] = useDebouncedValue(text, 150);
@@ -90,10 +101,16 @@ export function useSearchResults(text: string, tenant?: string) {
     const detail = [owner, hit.detail].filter(Boolean).join(" · ");
     return { ...KINDS[hit.kind], href: hrefOf(hit, session), label: formatPhone(hit.label), detail };
   });
+  const guide = useQuery(GUIDE);
+  const reader = { session, tenant, unpaid: useMenu(tenant).unpaid };
   const isLoading = q !== text || query.isLoading;
-  // The offer waits for the hits, so that Enter opens an exact hit first.
+  // The offers wait for the hits, so that Enter opens an exact hit first.
   const records = isLoading ? [] : callRecordsOf(session, text, tenant);
-  const pages = matchingPages(session, text, tenant).map((page) => ({ ...page, detail: page.detail && customer }));
-  const results: SearchResult[] = [...pages, ...hits, ...records];
-  return { results, error: query.error, isLoading };
+  const tasks = isLoading ? [] : (guide.data?.search(text, reader) ?? []);
+  const pages = matchingPages(session, text, tenant).map((page) => {
+    const owner = isProvider(session) && page.detail && customer;
+    return { ...page, detail: [owner, guide.data?.purposeOf(page.href, reader)].filter(Boolean).join(" · ") };
+  });
+  const results: SearchResult[] = [...pages, ...hits, ...records, ...tasks];
+  return { results, error: query.error ?? guide.error, isLoading: isLoading || (text !== "" && guide.isLoading) };
 }

@@ -1,0 +1,343 @@
+// The search's English words. They count in each language, because the field's terms are English.
+
+import type { StaffTaskId, TaskId, Vocabulary } from "../table";
+
+export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
+  fillers: `a about also always an and another any anyone anything are as at be been being both but by can could do
+    does each else even every for from get give go goes going happens has have how i if in instead into is it its just
+    keep let like make me my need of on one only or other our please possible put really s should so some someone
+    something still t take tell than that the their them then there these they this through to too up us use using
+    want was way we were what when where which while whose why will with without would you your`,
+  endings: "ings ing ies ed es s e y",
+  synonyms: [
+    "add create new set setup configure enable define activate",
+    "change edit modify update adjust",
+    "delete remove erase purge",
+    "see show view display find check look",
+    "mobile cell cellphone smartphone",
+    "phone telephone handset device terminal endpoint",
+    "email mail",
+    "voicemail vm mailbox",
+    "inbound incoming",
+    "outbound outgoing",
+    "external outside pstn",
+    "carrier provider vendor itsp",
+    "customer tenant client",
+    "person people employee colleague coworker",
+    "extension ext",
+    "fail failure broken problem issue trouble",
+    "not no never cannot doesn don won isn aren unable",
+    "block ban reject deny prevent stop restrict disallow forbid",
+    "many multiple several bulk mass batch hundreds",
+    "key button softkey",
+    "audio sound",
+    "forward divert redirect",
+    "price charge cost fee",
+    "schedule timetable",
+    "automatic automatically auto",
+    "center centre",
+    "analog analogue",
+  ],
+  tasks: {
+    setUp: `Set up a new office
+      getting started, first steps, wizard, onboarding`,
+    addPerson: `Add a person or an extension
+      add extension, add user, new hire, seat, SIP account, welcome email`,
+    importPeople: `Import many people from a list
+      bulk extensions, bulk users, import extensions, import users, CSV, Excel, spreadsheet, add users at once,
+      add extensions at once, upload list`,
+    removePerson: `Remove a person
+      delete extension, delete user, leaver, left the company, offboarding, replace user, successor,
+      reassign extension`,
+    editExtensions: `Change one or several extensions
+      rename extension, display name, extension name, bulk edit, SIP password, extension password, secret`,
+    users: `Invite a user, or change a role
+      permissions, rights, access, administrator, admin, supervisor, user portal, web login, user sees calls,
+      user sees recordings, limit access, privileges`,
+    resetLogin: `Reset a user's password or second factor
+      forgot password, lost password, locked out, cannot log in, 2FA, MFA`,
+    ownLogin: `Change your password or two-factor authentication
+      my account, 2FA, MFA, TOTP, authenticator, recovery codes`,
+    softphone: `Connect a softphone or the mobile app
+      SIP credentials, SIP settings, QR code, Android, iPhone, iOS, Zoiper, Linphone, Groundwire, work from home,
+      remote phone, several phones on one extension`,
+    browserPhone: `Call from the browser
+      web phone, WebRTC, web client, keypad, dialpad, headset`,
+    provision: `Provision a desk phone
+      add phone, auto provisioning, zero touch, MAC address, DHCP option 66, template, endpoint manager, Yealink,
+      Polycom, Poly, Grandstream, Snom, Fanvil, Cisco, reboot phone, resync, configuration file`,
+    dect: `Add a DECT base or an analogue adapter
+      cordless, wireless phone, base station, ATA, FXS, analog gateway, fax machine, Gigaset`,
+    keys: `Set the BLF keys of desk phones
+      busy lamp field, DSS, line keys, function keys, programmable keys, key profile, key template, expansion module,
+      sidecar, lamp, light, LED, monitor extension`,
+    hotDesk: `Log in at another desk's phone
+      hot desking, hoteling, extension mobility, roaming user, shared desk`,
+    phoneBook: `Keep contacts in the phone book
+      phonebook, address book, company directory, import contacts, vCard, caller name, identify inbound caller,
+      name of inbound call, LDAP`,
+    emergency: `Set the address for emergency calls
+      911, E911, 112, 999, emergency location, emergency notification`,
+
+    routeNumber: `Choose where a number's calls go
+      number, inbound route, inbound rule, inbound number, DID, DDI, direct number, main number, assign number,
+      destination, point number, route number, send number`,
+    ringGroup: `Create a ring group
+      hunt group, hunting, call group, ring all, ring several phones, simultaneous ring, sequential ring, round robin,
+      same time, team, department, ring in order, ring together, ring extensions`,
+    groupFallback: `Change a ring group's members or its fallback
+      hunt group, nobody answers, no answer, unanswered, group timeout, group overflow, log out of group`,
+    callLabel: `Show which group or number was called
+      caller name prefix, CID prefix, distinctive ring, ringtone, ring tone, Alert-Info`,
+    hours: `Route calls by business hours
+      opening hours, office hours, working hours, after hours, out of hours, time condition, time group, time of day,
+      schedule, closed, weekend, evening, lunch, day of week, night, open`,
+    holidays: `Close on holidays
+      public holiday, bank holiday, holiday list, closed days, closure, Christmas, specific date`,
+    nightMode: `Close by hand with a night mode
+      day night, night service, night switch, call flow control, toggle, override hours, manually, close early`,
+    menu: `Create an IVR menu
+      auto attendant, digital receptionist, virtual receptionist, voice menu, phone tree, press 1, options, submenu,
+      invalid option, IVR timeout, press a key`,
+    dialByName: `Let callers dial a name or an extension
+      dial by name, name directory, direct dial from IVR`,
+    byCaller: `Route calls by who is calling
+      caller ID routing, VIP, allowlist, whitelist, area code routing`,
+    flow: `Build a call flow
+      callflow, dialplan, flow designer, steps, custom routing, play announcement`,
+    audio: `Upload or record a greeting
+      announcement, prompt, system recording, audio file, WAV, MP3, welcome message, text to speech, TTS`,
+    holdMusic: `Change the music on hold
+      MOH, hold music, waiting music, upload music`,
+    language: `Change the language of prompts
+      voice, German, French, Spanish, translation`,
+    block: `Block a caller
+      blocklist, blacklist, block number, spam, robocall, nuisance, telemarketer, unwanted, reject anonymous`,
+
+    forward: `Forward calls
+      call forwarding, diversion, forward to mobile, forward to external number, busy, no answer, unreachable,
+      offline, vacation, CFU, send calls elsewhere, forward to voicemail`,
+    followMe: `Ring a mobile too
+      find me follow me, followme, twinning, simultaneous ring, mobile hours, desk phone and mobile`,
+    fromMobile: `Call from your mobile with the company's number
+      callback to mobile, business number, office number`,
+    ringTime: `Change how long a phone rings
+      ring time, ring timeout, number of rings, seconds before voicemail, longer, dial timeout`,
+    dnd: `Turn do not disturb on or off
+      DND, silence phone, away, calendar`,
+    callWaiting: `Turn call waiting on or off
+      second call, busy on busy, busy signal, beep`,
+    speedDial: `Set speed dials
+      short code, abbreviated dialling, quick dial, favourites`,
+    presence: `See who is free or on a call
+      presence, status, BLF, receptionist, operator panel, switchboard, attendant console, busy, available`,
+    transfer: `Transfer a call
+      blind transfer, attended transfer, warm transfer, cold transfer, transfer to voicemail, pass call, hand over,
+      hold a call`,
+    park: `Park or retrieve a call
+      call parking, parking lot, slot, orbit, unpark, valet`,
+    pickup: `Pick up a colleague's call
+      call pickup, pickup group, directed pickup, intercept, answer another phone`,
+    intercom: `Make an intercom call
+      auto answer, speakerphone`,
+    paging: `Create a paging group
+      page all phones, page everyone, broadcast, overhead, loudspeaker, speaker, tannoy, public address`,
+    conference: `Create a conference
+      conference room, conference bridge, conference PIN, meeting, meetme, moderator, participants, three way call,
+      conference call, mute participant`,
+    codes: `See or change the feature codes
+      star codes, dial codes, service codes, call return, redial`,
+    wakeUp: `Schedule a call
+      wake-up call, wakeup, reminder, alarm`,
+    clickToCall: `Dial by clicking a number
+      click to call, click to dial, click2call, tel link`,
+    callerId: `Set the caller ID of outbound calls
+      outbound caller ID, callerid, CID, CLI, CLIP, outbound number, present number, show number, wrong number shown,
+      caller ID per extension, choose number to call from, number to call out with, dial out line, DOD`,
+    withhold: `Withhold your number
+      hide number, hide caller ID, block caller ID, anonymous, private number, CLIR`,
+    barring: `Restrict what an extension may dial
+      call barring, block outbound calls, block international, premium, long distance, allowed destinations, toll,
+      class of service, dial out, internal calls only, allow countries, block prefix, PIN for outbound calls,
+      authorization code`,
+    accountCodes: `Tag a call with an account code
+      project code, cost centre, billing code`,
+    dialRules: `Set the dial rules
+      outbound route, outbound rule, dial pattern, dial plan, outside line, prefix, dial 9, area code, strip digits,
+      prepend, local dialling`,
+
+    voicemail: `Turn an extension's voicemail on or off
+      add voicemail, disable voicemail, answering machine, answerphone, personal mailbox`,
+    playVoicemail: `Listen to voicemail
+      check voicemail, messages, visual voicemail, delete voicemail, download voicemail, MWI, message waiting`,
+    voicemailMail: `Send voicemail by e-mail
+      voicemail to email, voicemail notification, attachment`,
+    voicemailGreeting: `Change a voicemail greeting
+      away greeting, busy greeting, unavailable message, temporary greeting, out of office, vacation`,
+    voicemailPin: `Set the PIN for voicemail
+      voicemail password, reset PIN, remote access, voicemail from outside`,
+    sharedMailbox: `Create a shared mailbox
+      group voicemail, team voicemail, general mailbox, department mailbox`,
+    transcripts: `Transcribe voicemail and recordings
+      transcription, transcript, speech to text, voicemail to text, STT`,
+    receiveFax: `Receive faxes
+      fax to email, inbound fax, fax server, virtual fax, T38`,
+    sendFax: `Send a fax
+      outbound fax, PDF`,
+    sms: `Send and read text messages
+      SMS, texting, chat, instant messaging`,
+
+    queue: `Create a queue
+      call queue, ACD, call center, contact center, ring strategy, skills, distribute calls, longest idle, tiers`,
+    queueWait: `Change what happens while callers wait in a queue
+      overflow, maximum wait, queue timeout, queue callback, announce position, periodic announcement, priority,
+      wrap-up, survey, place in line, people waiting, all agents busy, exit key, leave a message, leave queue by key,
+      hold time`,
+    agents: `Log agents in or out, or pause them
+      agent login, agent logout, join queue, leave queue, break, dynamic agent, queue members, add agent, agent status`,
+    whisper: `Monitor, whisper or barge
+      listen in on agent, spy, ChanSpy, eavesdrop, coach agent, supervisor, silent monitoring, take over agent call`,
+    wallboard: `Show queues on a wallboard
+      wall display, TV, live dashboard, real time, callers waiting`,
+    queueReports: `Report on queues and agents
+      queue statistics, service level, SLA, abandoned, wait time, agent performance, scheduled report`,
+    record: `Turn call recording on or off
+      record calls, record automatically, on demand recording, record extension, record queue, record agent,
+      pause recording, recording announcement`,
+    recordings: `Play or download call recordings
+      listen to recording, find recording, recorded calls, missing recording, export recordings`,
+    liveCalls: `See the calls in progress
+      live calls, active calls, current calls, ongoing, right now, channels, hang up, stuck call`,
+    history: `See who has called
+      call history, call log, recent calls, who answered, track calls`,
+    missed: `See missed calls
+      unanswered, lost calls, call back, missed call report`,
+    cdrs: `Search and export call records
+      CDR, call detail records, export call history, call log, CSV, Excel, download, carrier of a call,
+      trunk of a call, call duration, call cost, filter calls`,
+    usage: `Report on calls, minutes and charges
+      usage, traffic, statistics, analytics, call volume, per extension, ASR, ACD`,
+
+    failedCall: `Find out why a call failed
+      cannot call out, outbound not working, call rejected, hangup cause, error, circuits busy, dropped, disconnected,
+      403, 404, 486, 488, 503`,
+    testRoute: `Test where a call would go
+      route tester, simulate, inbound not working, not receiving calls, phone not ringing, straight to voicemail,
+      wrong destination`,
+    registration: `Find out why a phone does not register
+      registration failed, softphone, offline, unregistered, unreachable, authentication, unauthorized, 401, 408`,
+    noAudio: `Find out why a call has no audio
+      one way audio, cannot hear, silence, no voice, NAT, SIP ALG, RTP, drops after seconds, no audio, nobody hears,
+      mute`,
+    quality: `Check the audio quality
+      choppy, robotic, poor, bad, breaking up, jitter, packet loss, latency, delay, MOS`,
+    undo: `See who changed a setting, and undo it
+      change history, audit, revert, roll back`,
+    restore: `Restore a deleted item
+      trash, recycle bin, undelete, recover, by mistake, accidentally`,
+    personalData: `Export or erase a person's data
+      GDPR, privacy, right to be forgotten, subject access`,
+    timeZone: `Set the time zone or the SIP domain
+      timezone, wrong time, clock, daylight saving, realm`,
+    limits: `Limit spending and concurrent calls
+      toll fraud, hacked, spend limit, credit limit, simultaneous calls, maximum channels, quota`,
+
+    buyNumber: `Buy a number
+      new number, order DID, toll-free, local number`,
+    port: `Port numbers from another carrier
+      porting, portability, LNP, LOA, transfer number, move number, existing number`,
+    pay: `Top up or pay
+      balance, add credit, prepaid, recharge, refill, credit card, payment method`,
+    invoices: `Get an invoice
+      bill, receipt, statement, credit note, billing`,
+    shop: `Change the plan, or order a phone
+      upgrade plan, downgrade, subscription, add-on, buy phone`,
+    crm: `Connect a CRM
+      screen pop, caller lookup, call logging, integration, Salesforce, HubSpot, Odoo`,
+    microsoft: `Connect Microsoft Teams or Outlook
+      Direct Routing, Office 365, Exchange calendar`,
+    sso: `Set up single sign-on
+      SSO, OIDC, OpenID Connect, OAuth, Entra ID, Azure AD, Google login`,
+    api: `Give a program access to the API
+      API key, API token, REST, script, originate`,
+    webhooks: `Send events to a URL
+      webhook, HTTP notification, call events`,
+    voiceAgent: `Connect a voice agent
+      AI, bot, voicebot, audio stream, media stream, WebSocket`,
+    certificates: `Get a TLS certificate
+      SSL, HTTPS, Let's Encrypt, ACME, renew, custom domain`,
+
+    addCustomer: `Add a customer
+      multi tenant, new domain, new company, separate companies`,
+    rates: `Set or import call rates
+      rate deck, rate sheet, rate card, tariff, price per minute, markup, billing increment`,
+    plans: `Define a plan
+      package, bundle, free minutes, included minutes, monthly fee, recurring`,
+    resale: `Set a reseller's prices
+      resale, resell, wholesale, markup`,
+    margin: `See revenue and margin
+      profit, loss, earnings, carrier cost, selling`,
+    brand: `Use your own brand
+      branding, white label, logo, colour, color, theme`,
+
+    addTrunk: `Add a SIP trunk
+      trunk, connect carrier, gateway, VoIP provider, trunk registration, IP authentication, SIP provider, SIP line,
+      connect to PSTN`,
+    checkTrunk: `Check or test a trunk
+      trunk down, trunk status, trunk not registering, carrier unreachable`,
+    lcr: `Choose carriers by cost, with failover
+      least cost routing, LCR, fail over, backup trunk, second carrier, trunk priority, load balancing`,
+    numberFormat: `Set a trunk's number formats and headers
+      E164, plus sign, country code, normalize, rewrite caller number, P-Asserted-Identity, PAI, From header`,
+    customerPbx: `Connect a customer's own PBX
+      SIP trunking, PBX trunk, customer IP authentication, wholesale customer`,
+    stir: `Sign calls with STIR/SHAKEN
+      attestation, spam likely, verstat`,
+    inventory: `Add DIDs to the inventory
+      number range, number block, import numbers, stock`,
+    products: `Price numbers, add-ons and handsets
+      product, catalogue, DID fee, monthly fee, setup fee, bill for DID`,
+    gateways: `Accept card payments
+      payment gateway, Stripe`,
+    dunning: `Remind and suspend customers who do not pay
+      dunning, overdue, unpaid`,
+    tax: `Set up invoicing and tax
+      VAT, invoice issuer, generate invoices, invoice number`,
+    signUp: `Let customers sign up
+      signup, self service, online registration`,
+    migrate: `Import a customer from another system
+      migration, migrate, FreePBX, FusionPBX, 3CX, Asterisk`,
+    overrides: `Add a vendor's setting to provisioned phones
+      phone override, custom config, provisioning template, parameter, display label, screen, wallpaper, NTP`,
+    mailRelay: `Set the server that sends e-mail
+      SMTP, mail relay, mail server, email not sent, sender address, Gmail`,
+    staff: `Add staff, and choose their roles
+      operator, support, read only, administrator`,
+    bans: `Lift the ban of an IP address
+      fail2ban, unban, unblock IP, blocked IP, brute force, intrusion, scanner`,
+    firmware: `Update the phones' firmware
+      upgrade phones`,
+    retention: `Choose how long data is kept
+      retention, delete old, clean up, expire, disk space`,
+    storage: `Store recordings in S3
+      object store, bucket, cloud storage, archive, disk full`,
+    cluster: `Check the cluster
+      high availability, HA, redundancy, node, server status, health`,
+    monitoring: `See and silence alerts
+      monitoring, Prometheus, Grafana, metrics`,
+    sipTrace: `Trace SIP messages
+      debug, logs, capture, ladder, sngrep, pcap, Homer`,
+    codecs: `Understand codecs and DTMF
+      G711, G722, G729, Opus, transcoding, video, RFC 2833, tones, digits not recognised`,
+    encryption: `Encrypt calls
+      TLS, SRTP, encryption, secure`,
+    firewall: `Open the firewall's ports
+      port forwarding, SIP port, RTP range, 5060`,
+    backup: `Back up and restore the cluster
+      backup, disaster recovery, snapshot, new server`,
+    upgrade: `Upgrade Tandem
+      update software, new version, release`,
+    install: `Install a cluster
+      installation, Debian, Docker, container, deploy`,
+  },
+};
