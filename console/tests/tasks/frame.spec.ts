@@ -1,6 +1,6 @@
 // The frame of all pages: login, the tenant in the URL, search, lists, drafts, branding and the API reference.
 
-import type { Page } from "@playwright/test";
+import type { Locator, Page } from "@playwright/test";
 import { type Schemas, expect, makeUser, test, unique } from "../fixtures.ts";
 import { pageFaults } from "../support/inspect.ts";
 import { totp } from "../support/totp.ts";
@@ -128,6 +128,40 @@ test("the search box finds an extension by keyboard", async ({ page, api, logIn,
   await expect(page.getByRole("option", { name })).toBeVisible();
   await page.keyboard.press("Enter");
   await expect(page).toHaveURL(`/t/${tenant}/extensions/230`);
+});
+
+async function search(page: Page, text: string): Promise<Locator> {
+  await button(page, "Search everything").click();
+  await page.getByRole("combobox", { name: "Search everything" }).fill(text);
+  return page.getByRole("listbox", { name: "Results" }).getByRole("option");
+}
+
+test("a question opens the form that answers it, if the role may open it", async ({ page, logIn, makeTenant }) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant });
+  const results = await search(page, "How do I set up a hunt gruop?");
+  await expect(results.first()).toContainText("Create a ring group");
+  await expect(results.filter({ hasText: "Manual" })).toHaveCount(0);
+  expect(await pageFaults(page)).toEqual([]);
+  await page.keyboard.press("Enter");
+  await expect(page).toHaveURL(`/t/${tenant}/ring-groups/~new`);
+  await expect(heading(page)).toHaveText("New ring group");
+  await (await search(page, "paging")).first().click();
+  await expect(page.getByRole("switch", { name: "Paging group" })).toBeChecked();
+
+  await logIn("user", { tenant, extension: "101" });
+  await search(page, "hunt group or forwarding");
+  await expect(results.filter({ hasText: "Forward calls" })).toBeVisible();
+  await expect(results.filter({ hasText: "ring group" })).toHaveCount(0);
+});
+
+test("an operator's search opens the manual's section", async ({ page, context, logIn }) => {
+  await context.route("**/manual/**", (route) => route.fulfill({ contentType: "text/html", body: "" }));
+  await logIn("operator", { path: "/account" });
+  const results = await search(page, "whisper");
+  const opened = context.waitForEvent("page");
+  await results.filter({ hasText: "Monitor, whisper or barge" }).click();
+  await expect(await opened).toHaveURL(/\/manual\/guide\/queues\.html#supervisors$/);
 });
 
 test("a list pages, searches and exports beyond its first page", async ({ page, api, logIn, makeTenant }) => {

@@ -30,6 +30,12 @@ test("the menu omits a paid feature until the plan has it", async ({ page, api, 
   await openPage(page, "Settings");
   await expect(page.getByText("Not in your plan: Conferences.")).toBeVisible();
   await expect(conferences).toBeHidden();
+  const routing = page.getByRole("region", { name: "Route inbound calls" });
+  await expect(routing).toContainText("Callers wait in line for the next available agent.");
+  await page.getByRole("button", { name: "Search everything" }).click();
+  await page.getByRole("combobox", { name: "Search everything" }).fill("meetme");
+  await page.getByRole("option", { name: "Create a conference Not in your plan" }).click();
+  await expect(page).toHaveURL(/\/shop$/);
 
   await logIn("tenant_admin", { tenant: await makeTenant({ currency, account: { rate_deck: deck, plans: [plan] } }) });
   await openPage(page, "Conferences");
