@@ -1,4 +1,4 @@
-// What each page of an operator's menu is for. The provider's staff read English.
+// The purpose of each page of an operator's menu. The provider's staff read English.
 
 import type { PageGroup } from "./index";
 

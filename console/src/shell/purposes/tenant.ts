@@ -1,4 +1,4 @@
-// What each page of a tenant's menu is for. Where a page's own description says so, the line is the same text.
+// The purpose of each page of a tenant's menu. If a page's own description states it, the line is the same text.
 
 import { t } from "../../i18n";
 import type { PageGroup } from "./index";
