@@ -1,5 +1,6 @@
 //! Bank statements: CAMT.053 (ISO 20022), OFX, MT940, or a table as banks export it.
 
+mod amounts;
 mod camt;
 mod collector;
 mod columns;
@@ -8,6 +9,7 @@ mod mt940;
 mod ofx;
 mod running;
 mod table;
+mod texts;
 
 use jiff::civil::Date;
 use tandem_state::billing::money::Money;

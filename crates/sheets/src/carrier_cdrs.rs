@@ -1,105 +1,37 @@
 //! A carrier's CDR file, and its [comparison](compare()) with Tandem's own CDRs.
 
 mod cells;
+mod columns;
 mod compare;
 mod matching;
 
 use jiff::tz::TimeZone;
 use tandem_state::billing::money::Money;
-use tandem_state::{ClusterTime, Message, message};
+use tandem_state::{ClusterTime, message};
 
 use self::cells::Formats;
 pub use self::cells::{CallKey, Number};
+use self::columns::{DIRECTIONS, Field, SCHEMA, Sheet};
 pub use self::compare::{Basis, Comparison, Difference, Kind, OwnCall, Rules, Sums, compare};
 pub use self::matching::MARGIN_MS;
 use crate::errors::{ImportError, RowErrors};
-use crate::layout::{Doubt, Layout, Schema, UNIT, Words, is_among};
 use crate::mapping::Mapping;
-use crate::rates::{amount, currency, is_hundredth, is_money};
 use crate::report::{Report, RowNotes};
 use crate::table::{Limits, Row};
 use crate::{Answer, advise};
 
-/// The units of a length, other than seconds.
-const OTHER_UNITS: &str = "min mins minute minutes minuten ms msec millisecond milliseconds";
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Field {
-    To,
-    Start,
-    Date,
-    Seconds,
-    Minutes,
-    Milliseconds,
-    Price,
-    Currency,
-    Status,
-    CallId,
+/// The trunk whose bill a file is.
+#[derive(Debug, Clone, Copy)]
+pub struct Context<'a> {
+    /// That of the trunk's rate deck, or empty.
+    pub currency: &'a str,
+    /// Applies to times that have no offset.
+    pub zone: &'a TimeZone,
+    /// The calling code of national numbers, or empty.
+    pub country: &'a str,
+    /// Whether the inbound calls are compared, or the outbound ones. `None` for both.
+    pub is_inbound: Option<bool>,
 }
-
-const UTC: &str = "utc gmt";
-const STATUSES: Words = Words([
-    (
-        "answered",
-        "answered answer completed complete connected established success successful ok normalclearing 200",
-    ),
-    (
-        "unanswered",
-        "noanswer notanswered unanswered missed busy userbusy failed failure cancel cancelled canceled congestion \
-         rejected callrejected originatorcancel unavailable chanunavail",
-    ),
-]);
-
-const SCHEMA: Schema<Field> = Schema {
-    fields: &[
-        (
-            Field::To,
-            "to",
-            "to tonumber called callednumber numbercalled calledparty callee dialed dialled dialednumber \
-             diallednumber numberdialed numberdialled destinationnumber terminatingnumber dst bnumber cld dnis \
-             zielrufnummer telephonenumberdialled telephonenumberdialed | destination number",
-        ),
-        (
-            Field::Start,
-            "start",
-            "answer answertime answeredat answertimestamp connecttime connectedat | start starttime startedat \
-             callstart setuptime datetime timestamp starttimestamp | time calltime uhrzeit",
-        ),
-        (Field::Date, "date", "date calldate startdate datum"),
-        (
-            Field::Seconds,
-            "seconds",
-            "billsec billeds billedseconds billableseconds billedduration billableduration billingduration \
-             chargedseconds chargedduration billabletime | seconds secs duration durations durationsec durationsecs \
-             durationseconds callduration dauer",
-        ),
-        (
-            Field::Minutes,
-            "minutes",
-            "billedminutes billableminutes | minutes mins durationmin durationminutes",
-        ),
-        (Field::Milliseconds, "milliseconds", "billedms billmsec | durationms milliseconds"),
-        (
-            Field::Price,
-            "price",
-            "cost callcost totalcost charge callcharge totalcharge amount chargedamount betrag kosten | total \
-             totalprice totalamount netamount salesprice | price",
-        ),
-        (Field::Currency, "currency", "currency priceunit"),
-        (Field::Status, "status", "status callstatus disposition"),
-        (Field::CallId, "call_id", "sipcallid | callid"),
-    ],
-    keys: &[Field::To],
-    options: &["dates", "unit", "country", "strip", "decimal", "answered", "unanswered"],
-    normalize: |header| {
-        let words = header.split(|c: char| !c.is_ascii_alphanumeric());
-        let is_kept = |word: &&str| (!is_money(word) || is_hundredth(word)) && !is_among(UTC, word);
-        words.filter(is_kept).collect::<String>().to_ascii_lowercase()
-    },
-    is_data: |cell| cell.bytes().filter(u8::is_ascii_digit).count() >= 8,
-};
-
-type Sheet<'a> = Layout<'a, Field>;
 
 /// One call that the carrier bills.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -111,8 +43,8 @@ pub struct BilledCall {
     /// In the hour that repeats at the end of daylight saving time, the time can also be this many minutes later.
     pub repeat_min: u8,
     pub seconds: u32,
-    /// Zero if the file has no prices.
-    pub price: Money,
+    /// `None` if the file or the row has no price.
+    pub price: Option<Money>,
     pub call_id: Option<CallKey>,
 }
 
@@ -133,21 +65,32 @@ pub struct Bill {
     pub report: Report,
 }
 
-/// Reads a carrier's CDRs. `currency` is that of the trunk's rate deck, or empty. `zone` applies to times that have no
-/// offset. The file is freed as soon as its cells are read. Reading fails once `is_abandoned` returns true.
+/// Reads a carrier's CDRs. The file is freed as soon as its cells are read. Reading fails once `is_abandoned` returns
+/// true.
 pub fn read(
     bytes: Vec<u8>,
     mapping: &Mapping,
-    currency: &str,
-    zone: &TimeZone,
+    context: Context<'_>,
     is_abandoned: &dyn Fn() -> bool,
 ) -> Result<Bill, ImportError> {
     let table = SCHEMA.read(&bytes, mapping, Limits::OPERATOR)?;
     drop(bytes);
-    let sheet = Layout::of(&table, &SCHEMA, mapping)?;
-    check_columns(&sheet)?;
-    sheet.refuse_doubts(|column| doubt(&sheet, column, currency))?;
-    let formats = Formats::of(&sheet, currency, zone)?;
+    SCHEMA.ask_once((&table, mapping), columns::settle, |sheet| read_rows(sheet, context, is_abandoned))
+}
+
+fn read_rows(
+    sheet: Sheet<'_>,
+    context: Context<'_>,
+    is_abandoned: &dyn Fn() -> bool,
+) -> Result<Bill, ImportError> {
+    let mut sheet = sheet;
+    let dialling = cells::dialling(&mut sheet, context)?;
+    sheet.refuse_doubts(|column| columns::doubt(&sheet, column, context.currency))?;
+    let formats = Formats::of(&sheet, context, dialling)?;
+    let direction = |row: Row<'_>| DIRECTIONS.read(sheet.mapping, row.cell(sheet.column(Field::Direction)?));
+    // A carrier can name the direction from its own side, so only a file with both is divided.
+    let has = |is_inbound: bool| sheet.rows.iter().any(|row| direction(*row) == Some(is_inbound));
+    let left_out = context.is_inbound.filter(|is_inbound| has(*is_inbound)).map(|is_inbound| !is_inbound);
     let (mut errors, mut notes) = (RowErrors::default(), RowNotes::default());
     let mut calls = Vec::with_capacity(sheet.rows.len());
     for row in sheet.rows.iter().copied() {
@@ -159,8 +102,20 @@ pub fn read(
             notes.add("lines without a number and a time are left out", line);
             continue;
         }
+        if left_out.is_some() && direction(row) == left_out {
+            notes.add_message(message!(other_direction, "calls of the other direction are left out"), line);
+            continue;
+        }
         match formats.call(&sheet, row) {
-            Ok(Some(call)) => calls.push(call),
+            Ok(Some(call)) => {
+                if call.price.is_none() && sheet.has(Field::Price) {
+                    notes.add_message(
+                        message!(unpriced_calls, "calls without a price are compared by their seconds"),
+                        line,
+                    );
+                }
+                calls.push(call);
+            }
             Ok(None) => notes
                 .add("free lines without seconds, or with such a status, are left out as unanswered", line),
             Err((field, cause)) => {
@@ -182,43 +137,6 @@ pub fn read(
         ));
     }
     Ok(Bill { calls, has_prices, report })
-}
-
-fn check_columns(sheet: &Sheet<'_>) -> Result<(), Message> {
-    let required: [(&str, &[Field]); 3] = [
-        ("to", &[Field::To]),
-        ("start", &[Field::Start, Field::Date]),
-        ("seconds", &[Field::Seconds, Field::Minutes, Field::Milliseconds]),
-    ];
-    let missing = required.into_iter().find(|(_, fields)| !fields.iter().any(|field| sheet.has(*field)));
-    missing.map_or(Ok(()), |(name, _)| Err(sheet.missing(name)))
-}
-
-fn doubt<'a>(sheet: &Sheet<'a>, column: usize, own_currency: &str) -> Option<Doubt<'a>> {
-    let found = |(subject, field), test: &dyn Fn(&str) -> bool| {
-        Some(Doubt { row: sheet.first_with(column, test)?, subject, field })
-    };
-    // The first cell settles it for most columns, which matters with a million rows.
-    let first = sheet.values(column).next()?;
-    if STATUSES.known(first).is_some() && !sheet.has(Field::Status) {
-        return found(("whether a call counts", "status"), &|cell| STATUSES.known(cell) == Some(false));
-    }
-    if currency::meanings(first).is_some() && !sheet.has(Field::Currency) && !own_currency.is_empty() {
-        let has_only_currencies = sheet.has_only(column, |cell| currency::meanings(cell).is_some());
-        return found(("the currency", "currency"), &|cell| {
-            has_only_currencies && !currency::means(cell, own_currency)
-        });
-    }
-    let is_chosen =
-        ["seconds", "minutes", "milliseconds"].iter().any(|name| sheet.mapping.get(name).is_some());
-    if is_among(OTHER_UNITS, first) && sheet.has(Field::Seconds) && !is_chosen {
-        return found(("a call's length", UNIT), &|_| true);
-    }
-    // `Price` heads both the price of a call and that of a minute.
-    let is_vague = sheet.mapping.get("price").is_none() && is_among("price", &sheet.label_of(Field::Price));
-    let is_amount =
-        amount::is_number(first) && !sheet.header_has(column, "rate min minute minutes duration mos");
-    (is_vague && is_amount).then(|| found(("a price", "price"), &amount::is_fraction)).flatten()
 }
 
 fn is_total<'a>(sheet: &Sheet<'a>, row: Row<'a>) -> bool {

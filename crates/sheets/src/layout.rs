@@ -1,11 +1,18 @@
 //! Finds the parts of a table: the header, the title and footer lines, and the field that each column holds.
 
+mod dates;
 mod doubts;
+mod judging;
+mod proposal;
+mod start;
 
 pub(crate) use self::doubts::{Doubt, UNIT, Words, is_among};
+pub(crate) use self::start::by_shape;
+use self::start::{is_label, is_value};
 use tandem_state::{Message, message};
 
 use crate::errors::{Examples, excerpt};
+use crate::judge::Column;
 use crate::mapping::Mapping;
 use crate::report::{ColumnReport, Report};
 use crate::table::{Limits, Reader, Row, SAMPLE_ROWS, Table};
@@ -29,6 +36,10 @@ pub(crate) struct Schema<F: 'static> {
     pub(crate) normalize: fn(&str) -> String,
     /// Whether a cell shows that its row is data rather than a title or a header.
     pub(crate) is_data: fn(&str) -> bool,
+    /// Whether a cell can hold a field. A header is not believed if none of its cells can.
+    pub(crate) fits: fn(F, &str) -> bool,
+    /// The fields that go to the first of several columns with a header for them, without a question.
+    pub(crate) first_wins: &'static [F],
 }
 
 /// A field, its name in a mapping, and its headers, separated by spaces. Headers after a `|` count only if no column
@@ -81,18 +92,14 @@ impl<F: Copy + PartialEq> Schema<F> {
 
     /// The header's index, if there is one, and that of the first row after the titles and the header.
     fn find_start(&self, table: &Table, mapping: &Mapping) -> (Option<usize>, usize) {
-        if let Some((header, _)) = self.named_header(table, mapping) {
-            return (Some(header), header + 1);
-        }
-        let is_data = |row: Row<'_>| !is_label(row) && row.cells().any(self.is_data);
-        let first = table.rows().take(SAMPLE_ROWS).position(is_data).unwrap_or(1);
-        let width = table.row(first).map_or(0, |row| row.filled_cells().count());
-        let is_header = |at: &usize| table.row(*at).is_some_and(|row| row.filled_cells().count() >= width);
-        // Notes can stand between the header and the first row.
-        let is_wide = |row: Row<'_>| !is_label(row) && row.filled_cells().count() >= width.max(3);
-        let above_notes = || (0..first).rfind(|at| table.row(*at).is_some_and(is_wide));
-        let header = first.checked_sub(1).filter(is_header).or_else(above_notes);
-        (header, header.map_or(first, |at| at + 1))
+        let Some((named, known)) = self.named_header(table, mapping) else {
+            return by_shape(table, self.is_data);
+        };
+        // One known word can also be the label of a title.
+        let width = |at: usize| table.row(at).map_or(0, |row| row.filled_cells().count());
+        let is_better = |at: &usize| known == 1 && *at > named && width(*at) > 2 * width(named);
+        let header = start::widest_header(table, self.is_data).filter(is_better).unwrap_or(named);
+        (Some(header), header + 1)
     }
 }
 
@@ -117,33 +124,16 @@ pub(crate) struct Layout<'a, F: 'static> {
     pub(crate) notes: Vec<Message>,
     /// The values of fields in rows that have none.
     pub(crate) defaults: &'a [(F, String)],
-    /// Whether a cell can hold a field. A header is not believed if none of its cells can.
-    fits: fn(F, &str) -> bool,
+    pub(crate) columns: Vec<Column<'a>>,
+    /// The columns whose fields their cells have shown.
+    pub(crate) judged: Vec<usize>,
+    /// The questions that have come up so far.
+    pub(crate) open: Vec<Message>,
 }
 
 impl<'a, F: Copy + PartialEq> Layout<'a, F> {
-    pub(crate) fn of(table: &'a Table, schema: &'a Schema<F>, mapping: &'a Mapping) -> Result<Self, Message> {
-        Layout::checked(table, schema, mapping, |_, _| true)
-    }
-
-    /// The layout in which each guess from a header is checked against the cells.
-    pub(crate) fn checked(
-        table: &'a Table,
-        schema: &'a Schema<F>,
-        mapping: &'a Mapping,
-        fits: fn(F, &str) -> bool,
-    ) -> Result<Self, Message> {
-        let mut layout = Layout { fits, ..Layout::as_mapped(table, schema, mapping)? };
-        layout.recognize_headers()?;
-        Ok(layout)
-    }
-
     /// The layout in which only the mapping has given columns their roles.
-    pub(crate) fn as_mapped(
-        table: &'a Table,
-        schema: &'a Schema<F>,
-        mapping: &'a Mapping,
-    ) -> Result<Self, Message> {
+    fn as_mapped(table: &'a Table, schema: &'a Schema<F>, mapping: &'a Mapping) -> Result<Self, Message> {
         let (header_at, start) = schema.find_start(table, mapping);
         let header = header_at.and_then(|at| table.row(at));
         let mut remarks: Vec<Row<'a>> = table.rows().take(header_at.unwrap_or(start)).collect();
@@ -155,18 +145,30 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
             let repeats_header = header.is_some_and(|header| header.cells().eq(row.cells()));
             if at >= end || repeats_header || is_heading { &mut remarks } else { &mut rows }.push(row);
         }
-        let width = header.iter().chain(&rows).map(|row| row.width()).max().unwrap_or(0);
-        let (roles, notes) = (vec![Role::Unknown; width], table.notes.clone());
-        let mut layout =
-            Layout { schema, mapping, header, rows, remarks, roles, notes, defaults: &[], fits: |_, _| true };
+        let (columns, notes, judged, open) =
+            (Column::all(header, &rows), table.notes.clone(), Vec::new(), Vec::new());
+        let roles = vec![Role::Unknown; columns.len()];
+        let mut layout = Layout {
+            schema,
+            mapping,
+            header,
+            rows,
+            remarks,
+            roles,
+            notes,
+            defaults: &[],
+            columns,
+            judged,
+            open,
+        };
         layout.skip_rows()?;
         layout.apply_mapping()?;
         Ok(layout)
     }
 
-    pub(crate) fn recognize_headers(&mut self) -> Result<(), Message> {
+    pub(crate) fn recognize_headers(&mut self) {
         let fields = self.schema.fields;
-        fields.iter().try_for_each(|(field, name, _)| self.recognize(*field, name))
+        fields.iter().for_each(|(field, name, _)| self.recognize(*field, name));
     }
 
     /// Leaves out the rows that the mapping names by `COLUMN:TEXT`. That answers the question about the column.
@@ -240,10 +242,10 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
     }
 
     /// Gives a field to the column whose header stands for it, unless the mapping has chosen a column.
-    fn recognize(&mut self, field: F, name: &str) -> Result<(), Message> {
+    fn recognize(&mut self, field: F, name: &str) {
         let tier =
             |column: usize| self.schema.recognize(self.header_of(column)).filter(|(of, _)| *of == field);
-        let is_belied = |column: usize| self.has_only(column, |cell| !(self.fits)(field, cell));
+        let is_belied = |column: usize| self.has_only(column, |cell| !(self.schema.fits)(field, cell));
         let rivals = self.unknown().filter_map(|at| Some((tier(at)?.1, at)));
         let mut rivals: Vec<(usize, usize)> = rivals.filter(|(_, at)| !is_belied(*at)).collect();
         rivals.sort_unstable();
@@ -256,13 +258,12 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
                 .filter(|(tier, _)| *tier == best)
                 .map(|(_, at)| *at)
                 .partition(|at| !differs(*at));
-            if !different.is_empty() {
-                return Err(self.choice(name, chosen, &different));
+            if !different.is_empty() && !self.schema.first_wins.contains(&field) {
+                self.open.push(self.choice(name, chosen, &different));
             }
             same.into_iter().for_each(|column| self.assign(column, Role::Skipped));
             self.assign(chosen, Role::Read(field));
         }
-        Ok(())
     }
 
     fn choice(&self, name: &str, first: usize, others: &[usize]) -> Message {
@@ -332,14 +333,20 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         }
     }
 
+    /// A field's name in a mapping.
+    fn name_of(&self, field: F) -> &'static str {
+        self.schema.fields.iter().find(|(other, ..)| *other == field).map_or("", |(_, name, _)| name)
+    }
+
     pub(crate) fn label_of(&self, field: F) -> String {
         self.column(field).map(|column| self.label(column)).unwrap_or_default()
     }
 
     /// The refusal of a table that lacks a required field.
-    pub(crate) fn missing(&self, name: &str) -> Message {
+    fn missing(&self, name: &str, lists_headers: bool) -> Message {
         let question = message!(missing_column(field = name), "cannot find the {name} column");
-        self.with_found(advise!(question, "; map it with {}", Answer::open(name, "COLUMN")))
+        let question = advise!(question, "; map it with {}", Answer::open(name, "COLUMN"));
+        if lists_headers { self.with_found(question) } else { question }
     }
 
     /// Adds the headers to a question, or else the cells of the first row.
@@ -361,12 +368,7 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         let columns = self.roles.iter().enumerate().map(|(column, role)| ColumnReport {
             number: column + 1,
             header: excerpt(self.header_of(column)).to_owned(),
-            field: self
-                .schema
-                .fields
-                .iter()
-                .find(|(field, ..)| *role == Role::Read(*field))
-                .map(|spec| spec.1),
+            field: if let Role::Read(field) = role { Some(self.name_of(*field)) } else { None },
             example: excerpt(self.values(column).next().unwrap_or_default()).to_owned(),
         });
         let columns =
@@ -382,26 +384,14 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
                 "title and footer lines are left out: {remarks}"
             )
         });
-        Report { columns, notes: self.notes.iter().cloned().chain(remarks).collect() }
+        Report {
+            columns,
+            notes: self.notes.iter().cloned().chain(remarks).chain(self.judged_note()).collect(),
+        }
     }
 }
 
 fn same_header(one: &str, other: &str) -> bool {
     let letters = |text| str::split_whitespace(text).flat_map(str::chars).flat_map(char::to_lowercase);
     letters(one).eq(letters(other))
-}
-
-/// Whether a cell looks like a number, a code or an address rather than like prose.
-fn is_value(cell: &str) -> bool {
-    let is_prose = || {
-        cell.contains(' ') && cell.chars().filter(|c| c.is_alphabetic() && !c.is_ascii_hexdigit()).count() > 3
-    };
-    cell.bytes().any(|byte| byte.is_ascii_digit()) && !is_prose()
-}
-
-/// Whether a row is like `Currency:,GBP` or `Total,250`.
-fn is_label(row: Row<'_>) -> bool {
-    let first = row.filled_cells().next().unwrap_or_default();
-    let is_total = first.split(' ').next().is_some_and(|word| word.eq_ignore_ascii_case("total"));
-    first.ends_with(':') || (is_total && row.filled_cells().count() <= 2)
 }

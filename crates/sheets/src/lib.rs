@@ -2,8 +2,8 @@
 //! [`contacts`], and [`bank`] statements.
 //!
 //! An import has three steps. `table` turns a CSV, XLSX or ZIP file into rows of text. `layout` finds the header, the
-//! meaning of each column, and the title and footer lines. [`rates`] and [`phones`] then interpret the cells; start
-//! reading there.
+//! title and footer lines, and the meaning of each column: by a known header, or else as `judge` finds it in the cells.
+//! [`rates`] and [`phones`] then interpret the rows; start reading there.
 
 mod answer;
 pub mod bank;
@@ -12,6 +12,7 @@ mod cells;
 pub mod contacts;
 mod decimal;
 mod errors;
+mod judge;
 mod layout;
 mod mapping;
 pub mod old_cdrs;

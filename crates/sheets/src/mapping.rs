@@ -4,7 +4,11 @@ use crate::errors::excerpt;
 
 /// Pairs of a field and a column, or of an option and its value.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Mapping(Vec<(String, String)>);
+pub struct Mapping {
+    pairs: Vec<(String, String)>,
+    /// How many of the last pairs are not the user's, but answers that the import tries.
+    tried: usize,
+}
 
 impl Mapping {
     /// Parses comma-separated pairs. A comma that is not followed by `name=` is part of a header, and so is a
@@ -33,7 +37,7 @@ impl Mapping {
             Some((name, value)) => Ok((name.trim().to_owned(), unquote(value.trim()))),
             None => Err(format!("{:?} is not a column mapping of the form FIELD=HEADER", excerpt(pair))),
         };
-        pairs.iter().map(split).collect::<Result<_, _>>().map(Mapping)
+        pairs.iter().map(split).collect::<Result<_, _>>().map(|pairs| Mapping { pairs, tried: 0 })
     }
 
     /// The pairs in the form `name=value`.
@@ -42,11 +46,24 @@ impl Mapping {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.pairs.is_empty()
+    }
+
+    /// Whether the user has given or saved any pair.
+    pub(crate) fn is_given(&self) -> bool {
+        self.pairs.len() > self.tried
+    }
+
+    /// Adds a pair that is not the user's, and tells whether it is new.
+    pub(crate) fn try_out(&mut self, pair: &(String, String)) -> bool {
+        let is_new = !self.pairs.contains(pair);
+        self.pairs.extend(is_new.then(|| pair.clone()));
+        self.tried += usize::from(is_new);
+        is_new
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
+        self.pairs.iter().map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
     /// Each value that is given for a name.
@@ -56,7 +73,7 @@ impl Mapping {
 
     /// The last value that is given for a name.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
-        self.0.iter().rfind(|(given, _)| given == name).map(|(_, value)| value.as_str())
+        self.pairs.iter().rfind(|(given, _)| given == name).map(|(_, value)| value.as_str())
     }
 }
 

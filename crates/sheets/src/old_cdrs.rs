@@ -7,7 +7,10 @@ use std::collections::BTreeMap;
 
 use tandem_state::{Message, message};
 
+use crate::cells;
 use crate::errors::{ImportError, excerpt};
+use crate::judge::{self, CALLEES, CALLERS, Candidates, Clue, Column, IDENTIFIERS};
+use crate::layout::by_shape;
 use crate::mapping::Mapping;
 use crate::table::{Limits, Reader, Row, SAMPLE_ROWS, Table};
 use crate::{Answer, advise};
@@ -85,7 +88,9 @@ pub fn read(bytes: &[u8], mapping: &Mapping) -> Result<OldCdrs, ImportError> {
     let table = Reader::read(bytes, mapping, Limits::OPERATOR, &|table| {
         usize::from(header(table, mapping).is_some())
     })?;
-    let (names, first) = header(&table, mapping).unwrap_or_default();
+    let (mut notes, named) = (table.notes.clone(), header(&table, mapping));
+    let is_open = mapping.get(FROM.0).or(mapping.get(TO.0)).is_none();
+    let (names, first) = named.or_else(|| is_open.then(|| judged(&table, &mut notes))?).unwrap_or_default();
     let [from, to, answer, direction, domain] = FIELDS.map(|field| columns(&names, mapping, field));
     if let Some(name) = [("from", &from), ("to", &to)].iter().find(|one| one.1.is_empty()).map(|one| one.0) {
         return Err(advise!(
@@ -118,7 +123,6 @@ pub fn read(bytes: &[u8], mapping: &Mapping) -> Result<OldCdrs, ImportError> {
     if calls.is_empty() {
         return Err("the file has no calls".to_owned().into());
     }
-    let mut notes = table.notes.clone();
     notes.extend(answer.is_empty().then(|| {
         message!(all_answered, "no column says which calls were answered, so all count as answered")
     }));
@@ -149,6 +153,27 @@ fn header(table: &Table, mapping: &Mapping) -> Option<(Vec<String>, usize)> {
         }
     };
     table.rows().take(SAMPLE_ROWS).enumerate().find_map(of_row)
+}
+
+/// Like [`header`], but the columns that hold the parties get their fields' names.
+fn judged(table: &Table, notes: &mut Vec<Message>) -> Option<(Vec<String>, usize)> {
+    let fits =
+        |cell: &str| party(cell).is_some_and(|party| cells::is_digits(party.trim_start_matches(['+', '*'])));
+    let (header, first) = by_shape(table, cells::is_date);
+    let (header, rows) = (table.row(header?)?, Vec::from_iter(table.rows().skip(first).take(SAMPLE_ROWS)));
+    let (all, mut names) = (Column::all(Some(header), &rows), Vec::from_iter(header.cells().map(normalized)));
+    let clues = [
+        (FROM.0, Clue { fits, hints: CALLERS, against: &[CALLEES, "uniqueid"] }),
+        (TO.0, Clue { fits, hints: CALLEES, against: &[CALLERS, IDENTIFIERS] }),
+    ];
+    let mut found = Vec::new();
+    for (name, clue) in clues {
+        let column = Candidates::among(all.iter(), &clue).named().sole()?;
+        name.clone_into(names.get_mut(column)?);
+        found.push(format!("{name}={:?}", excerpt(header.cell(column))));
+    }
+    notes.push(judge::note(&found));
+    Some((names, first))
 }
 
 fn columns(names: &[String], mapping: &Mapping, (name, headers): Field) -> Vec<usize> {
@@ -256,10 +281,10 @@ mod tests {
     #[test]
     fn another_table_needs_a_mapping_by_header_or_number() {
         let expected = ("other", vec!["101 > 102 1/1".to_owned()]);
-        assert_eq!(summary("A party,B party\n101,102\n", "from=A party,to=B party"), expected);
+        assert_eq!(summary("Who,Whom\n101,102\n", "from=Who,to=Whom"), expected);
         assert_eq!(summary("102,101\n", "from=2,to=1"), expected);
         for (file, mapping, why) in [
-            ("a,b\n1,2\n", "", "cannot find the from column"),
+            ("x,y\n1,2\n", "", "cannot find the from column"),
             ("from,to\n", "", "the file has no calls"),
             ("from,to\n1,2\n", "price=2", "cannot map a column to price"),
         ] {

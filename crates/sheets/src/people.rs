@@ -3,8 +3,10 @@
 use tandem_state::message;
 use tandem_state::names::fold;
 
+use crate::cells::{self, is_email, is_extension};
 use crate::errors::ImportError;
-use crate::layout::{Doubt, Layout, SKIP, Schema, is_among};
+use crate::judge::{Clue, Column, IDENTIFIERS};
+use crate::layout::{Doubt, Layout, Role, SKIP, Schema, is_among};
 use crate::mapping::Mapping;
 use crate::phones;
 use crate::report::Report;
@@ -93,11 +95,38 @@ const SCHEMA: Schema<Field> = Schema {
         words.filter(|word| !["optional", "required"].contains(word)).collect()
     },
     is_data: |cell| cell.contains('@') || is_extension(cell),
+    fits,
+    first_wins: &[],
 };
 
-/// Words in the headers of columns whose addresses are not those with which the person logs in.
-const OTHER_ADDRESSES: &str = "manager supervisor assistant recovery personal private home alternate alternative \
-    secondary sip uri mailbox vorgesetzter";
+const EMAIL: Clue = Clue {
+    fits: is_email,
+    hints: "mail",
+    against: &[
+        "manager supervisor assistant recovery personal private home alternat secondary sip uri mailbox vorgesetzt",
+    ],
+};
+pub(crate) const EXTENSION: Clue = Clue {
+    fits: |cell| is_extension(extension(cell.trim_start_matches('\''))),
+    hints: "ext extn exten ramal intern anexo toestel ankn durchwahl klapka wew добав внутр",
+    against: &[
+        IDENTIFIERS,
+        "pin password secret room raum office floor building year age salary employee staff badge \
+        personal matric code cost fax port time count total quantity qty price",
+    ],
+};
+/// Stems in the headers of names that are not the person's.
+const OTHER_NAMES: &str = "user login host domain file depart dept abteil setor sector service group team company \
+    title position job cargo role manager location site city office status context type model middle";
+pub(crate) const NAME: Clue = Clue {
+    fits: cells::is_name,
+    hints: "full display | name naam namn navn nom nome nombre nimi фио имя",
+    against: &[OTHER_NAMES],
+};
+const FIRST_NAME: Clue =
+    Clue { hints: "first fname given vorname voornaam fornamn fornavn prenom imie", ..NAME };
+const LAST_NAME: Clue =
+    Clue { hints: "last lname surname family nachname achternaam efter cognome sobrenome nazwisko", ..NAME };
 /// The statuses of people who should get no extension.
 const INACTIVE: &str = "inactive disabled suspended terminated left former deleted archived blocked retired inaktiv \
     ausgeschieden";
@@ -131,14 +160,10 @@ pub struct Person {
 /// Reads a list of people. The caller validates the values.
 pub fn read(bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<(Vec<Person>, Report), ImportError> {
     let table = SCHEMA.read(bytes, mapping, limits)?;
-    let mut layout = Layout::checked(&table, &SCHEMA, mapping, fits)?;
-    infer_columns(&mut layout);
-    let has_name =
-        [Field::Name, Field::FirstName, Field::LastName].into_iter().any(|field| layout.has(field));
-    let required = [("extension", layout.has(Field::Extension)), ("name", has_name)];
-    if let Some((name, _)) = required.into_iter().find(|(_, is_found)| !is_found) {
-        return Err(layout.missing(name).into());
-    }
+    SCHEMA.ask_once((&table, mapping), settle, read_rows)
+}
+
+fn read_rows(mut layout: Layout<'_, Field>) -> Result<(Vec<Person>, Report), ImportError> {
     if layout.rows.is_empty() {
         return Err(message!(no_rows, "the file has no rows").into());
     }
@@ -149,15 +174,6 @@ pub fn read(bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<(Vec<Pers
     Ok((layout.rows.iter().map(|row| person(&layout, *row)).collect(), layout.report()))
 }
 
-fn is_extension(cell: &str) -> bool {
-    (2..=6).contains(&cell.len()) && cell.bytes().all(|byte| byte.is_ascii_digit())
-}
-
-/// `201@device` is a mailbox.
-fn is_address(cell: &str) -> bool {
-    cell.rsplit_once('@').is_some_and(|(_, domain)| domain.contains('.'))
-}
-
 /// `Employee` may head staff numbers, and `Mail` mailboxes.
 fn fits(field: Field, cell: &str) -> bool {
     let count = |test: fn(&char) -> bool| cell.chars().filter(test).count();
@@ -165,29 +181,63 @@ fn fits(field: Field, cell: &str) -> bool {
         Field::Name | Field::FirstName | Field::LastName => {
             count(|c| c.is_alphabetic()) > count(char::is_ascii_digit) || cell.contains(' ')
         }
-        Field::Email => is_address(cell),
+        Field::Email => is_email(cell),
         _ => true,
     }
 }
 
-/// E-mail addresses show their column under any header. The other columns are inferred only if there is no header.
-fn infer_columns(layout: &mut Layout<'_, Field>) {
-    let has_mostly = |layout: &Layout<'_, Field>, column: usize, test: fn(&str) -> bool| {
-        2 * layout.values(column).filter(|cell| test(cell)).count() > layout.values(column).count()
+fn settle(layout: &mut Layout<'_, Field>) -> Result<(), ImportError> {
+    layout.recognize_headers();
+    layout.take(Field::Email, &layout.candidates(&EMAIL));
+    let is_unique = |column: &Column<'_>| column.distinct() == column.cells.len();
+    // Row numbers start with 1.
+    let extensions = layout.candidates(&EXTENSION).named_or(|column| !column.has_any(|cell| cell == "1"));
+    layout.take_or_ask(Field::Extension, &extensions.preferring(is_unique));
+    find_names(layout);
+    layout.check_lengths();
+    layout.require(&[&[Field::Extension], &[Field::Name, Field::FirstName, Field::LastName]])
+}
+
+fn find_names(layout: &mut Layout<'_, Field>) {
+    let has_both = layout.has(Field::FirstName) && layout.has(Field::LastName);
+    let has_logins =
+        |column: &&Column<'_>| !column.has_any(|cell| cell.contains(|c: char| c == ' ' || c.is_uppercase()));
+    let logins =
+        layout.sample(Field::Name).filter(has_logins).filter(|_| layout.mapping.get("name").is_none());
+    if let Some(column) = logins.filter(|_| has_both).map(|column| column.at) {
+        layout.assign(column, Role::Unknown);
+    }
+    if layout.has(Field::Name) {
+        return;
+    }
+    layout.take_named(Field::FirstName, &FIRST_NAME);
+    layout.take_named(Field::LastName, &LAST_NAME);
+    let parts = [Field::FirstName, Field::LastName].into_iter().filter(|field| layout.has(*field)).count();
+    // An address usually has a part of its owner's name.
+    let is_in_addresses = |column: &Column<'_>| {
+        let has_name = |row: &&Row<'_>| {
+            let user = layout.column(Field::Email).and_then(|at| row.cell(at).split('@').next()).map(fold);
+            let name = fold(row.cell(column.at));
+            user.is_some_and(|user| name.split([' ', ',']).any(|word| word.len() > 2 && user.contains(word)))
+        };
+        2 * layout.rows.iter().take(column.cells.len()).filter(has_name).count() > column.cells.len()
     };
-    layout.infer(Field::Email, |all, at| {
-        has_mostly(all, at, is_address) && !all.header_has(at, OTHER_ADDRESSES)
-    });
-    if layout.header.is_none() {
-        layout.infer(Field::Extension, |all, at| has_mostly(all, at, is_extension));
-        layout.infer(Field::Name, |all, at| {
-            has_mostly(all, at, |cell| !cell.contains(|c: char| c.is_ascii_digit()))
-        });
+    let is_whole = |column: &Column<'_>| column.holds(|cell| cell.contains(' '));
+    let names = layout.candidates(&NAME).preferring(is_in_addresses);
+    let names = names.preferring(|column| 2 * column.distinct() > column.cells.len()).preferring(is_whole);
+    match (parts, names.columns.as_slice()) {
+        (0, [first, last]) if !is_whole(first) && is_in_addresses(first) => {
+            layout.judge(first.at, Field::FirstName);
+            layout.judge(last.at, Field::LastName);
+        }
+        (0, _) => layout.take_or_ask(Field::Name, &names),
+        (1, _) => layout.take(Field::Name, &names.named()),
+        _ => {}
     }
 }
 
 fn doubt<'a>(layout: &Layout<'a, Field>, column: usize) -> Option<Doubt<'a>> {
-    let address = layout.first_with(column, is_address).filter(|_| !layout.has(Field::Email));
+    let address = layout.first_with(column, is_email).filter(|_| !layout.has(Field::Email));
     let login = address.map(|row| Doubt { row, subject: "who gets a login", field: "email" });
     // `Number` may head staff numbers too.
     let is_vague =

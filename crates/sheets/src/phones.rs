@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use tandem_state::{Message, message};
 
 use crate::errors::{ImportError, RowErrors};
+use crate::judge::Clue;
 use crate::layout::{Layout, Role, Schema};
 use crate::mapping::Mapping;
+use crate::people::EXTENSION;
 use crate::report::Report;
 use crate::table::Limits;
 use crate::{Answer, advise};
@@ -53,6 +55,14 @@ const SCHEMA: Schema<Field> = Schema {
         if plain.starts_with("line") { plain } else { plain.replace(|c: char| c.is_ascii_digit(), "") }
     },
     is_data: |cell| hex_digits(cell).is_some_and(|digits| (10..=14).contains(&digits.len())),
+    fits: |_, _| true,
+    first_wins: &[],
+};
+
+const MAC: Clue = Clue {
+    fits: |cell| mac(cell).is_some(),
+    hints: "mac macaddr",
+    against: &["serial sn imei wifi wlan bluetooth"],
 };
 
 /// One row of a list. Values that the row omits are empty.
@@ -77,12 +87,10 @@ pub struct PhoneList {
 /// Reads a list of phones.
 pub fn read(bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<PhoneList, ImportError> {
     let table = SCHEMA.read(bytes, mapping, limits)?;
-    let mut layout = Layout::of(&table, &SCHEMA, mapping)?;
-    find_mac_column(&mut layout)?;
-    if layout.header.is_none() {
-        infer_columns(&mut layout);
-    }
-    check_unread_extension(&layout)?;
+    SCHEMA.ask_once((&table, mapping), settle, read_rows)
+}
+
+fn read_rows(layout: Layout<'_, Field>) -> Result<PhoneList, ImportError> {
     if layout.rows.is_empty() {
         return Err(message!(no_rows, "the file has no rows").into());
     }
@@ -91,20 +99,21 @@ pub fn read(bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<PhoneList
     Ok(PhoneList { phones, errors, report: layout.report() })
 }
 
-/// Without a known header, selects the only column with MAC addresses. A header must mention them, because a serial
-/// number can have twelve digits too.
-fn find_mac_column(layout: &mut Layout<'_, Field>) -> Result<(), Message> {
-    let has_macs = |column: &usize| {
-        let header = layout.header_of(*column).to_lowercase();
-        (header.is_empty() || header.contains("mac"))
-            && layout.values(*column).any(|cell| mac(cell).is_some())
-    };
-    match layout.unknown().filter(has_macs).collect::<Vec<_>>().as_slice() {
-        _ if layout.has(Field::Mac) => {}
-        [only] => layout.assign(*only, Role::Read(Field::Mac)),
-        _ => return Err(layout.missing("mac")),
+fn settle(layout: &mut Layout<'_, Field>) -> Result<(), ImportError> {
+    layout.recognize_headers();
+    // A serial number can have twelve digits too.
+    let is_bare = layout.header.is_none();
+    let macs = layout.candidates(&MAC).named_or(|column| is_bare || !column.holds(crate::cells::is_digits));
+    layout.take_or_ask(Field::Mac, &macs);
+    layout.take_named(Field::Extension, &EXTENSION);
+    if is_bare {
+        // The errors of invalid addresses say more than that their column is missing.
+        layout.take_first(Field::Mac, |_, column| column.has_any(MAC.fits));
+        infer_columns(layout);
     }
-    Ok(())
+    layout.check_lengths();
+    layout.require(&[&[Field::Mac]])?;
+    Ok(check_unread_extension(layout)?)
 }
 
 /// Without a header, a column of vendors is followed by the model and then the extension.
@@ -127,9 +136,7 @@ fn infer_columns(layout: &mut Layout<'_, Field>) {
 }
 
 fn holds_extensions(layout: &Layout<'_, Field>, column: usize) -> bool {
-    let is_short_number =
-        |cell: &str| (2..=6).contains(&cell.len()) && cell.bytes().all(|byte| byte.is_ascii_digit());
-    layout.values(column).next().is_some() && layout.values(column).all(is_short_number)
+    layout.has_only(column, crate::cells::is_extension)
 }
 
 /// Refuses a list whose phones would lose their extensions to an unknown header.

@@ -5,7 +5,9 @@ pub(crate) mod amount;
 mod columns;
 pub(crate) mod currency;
 mod identifiers;
+mod judged;
 mod origins;
+mod plausible;
 mod prefix;
 mod prices;
 mod remarks;
@@ -20,9 +22,9 @@ use tandem_state::{ClusterTime, Message};
 
 pub(crate) use self::currency::{is_hundredth, is_money};
 use crate::errors::ImportError;
-use crate::layout::Layout;
 use crate::mapping::Mapping;
 use crate::report::{Report, RowNotes};
+use crate::table::Table;
 
 /// The deck that a sheet is imported into.
 #[derive(Debug, Clone, Copy)]
@@ -63,32 +65,43 @@ pub fn read_within(
     limits: crate::Limits,
 ) -> Result<RateSheet, ImportError> {
     let table = columns::SCHEMA.read(bytes, mapping, limits)?;
-    let mut layout = Layout::as_mapped(&table, &columns::SCHEMA, mapping)?;
-    prices::assign(&mut layout);
-    layout.recognize_headers()?;
-    columns::settle(&mut layout)?;
-    let remarks = remarks::of(&layout, &table);
+    columns::SCHEMA.ask_once((&table, mapping), columns::settle, |layout| read_rows(layout, &table, target))
+}
+
+fn read_rows(
+    layout: columns::Sheet<'_>,
+    table: &Table,
+    target: Target<'_>,
+) -> Result<RateSheet, ImportError> {
+    let remarks = remarks::of(&layout, table);
     let terms = terms::read(&layout, &remarks, target.since);
-    let questions: Vec<Message> = remarks::check_other_parts(&layout, &table)
+    let questions: Vec<Message> = remarks::check_other_parts(&layout, table)
         .chain(currency::check(&layout, &remarks, target.currency))
         .chain(identifiers::check(&layout))
-        .chain(identifiers::check_grouped(&layout, &table))
+        .chain(identifiers::check_grouped(&layout, table))
         .chain(unread::check(&layout, target.currency))
         .chain(terms.refusals)
         .collect();
     if !questions.is_empty() {
         return Err(ImportError(questions));
     }
+    let mut layout = layout;
     columns::assign_name(&mut layout);
+    let country = plausible::country(&mut layout)?;
+    layout.require(&[])?;
     layout.defaults = terms.defaults.as_slice();
     layout.remarks.retain(|row| !terms.applied.contains(&format!("line {}", row.line())));
     let mut notes = RowNotes::default();
-    let (entries, mut errors) = row::read_all(&layout, target, &mut notes)?;
+    let (entries, mut errors) = row::read_all(&layout, (target, country), &mut notes)?;
     let entries = versions::resolve(entries, &mut errors, &mut notes);
     errors.check()?;
+    let cents = plausible::check(&layout, &entries, target.previous, &mut notes);
+    if let Some(question) = cents.as_ref().filter(|_| !layout.mapping.is_given()) {
+        return Err(question.clone().into());
+    }
     let mut versions = versions::build(&entries, target, &mut notes)?.into_iter();
     let first = versions.next().ok_or_else(|| "no row has a price that applies now or later".to_owned())?;
     let mut report = layout.report();
-    report.notes.extend(terms.notes.into_iter().chain(notes.texts()));
+    report.notes.extend(terms.notes.into_iter().chain(cents).chain(notes.texts()));
     Ok(RateSheet { first, later: versions.collect(), report })
 }

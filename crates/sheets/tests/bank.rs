@@ -155,8 +155,8 @@ fn a_status_that_is_not_known_as_booked_books_nothing() {
         (&with("Status", "Rejected"), "", ""),
         (&with("Status", "Returned"), "", ""),
         (&with("Status", "In review"), "--map unbooked=\"In review\"", "unbooked=In review"),
-        (&with("Outcome", "Failed"), "whether a transfer is booked", "status=Outcome"),
-        (&with("Result", "Bounced"), "whether a transfer is booked", "status=Result"),
+        (&with("Outcome", "Failed"), "", ""),
+        (&with("Result", "Bounced"), "", ""),
         (&with("Result", "Unclear"), "whether a transfer is booked", "status=Result,unbooked=Unclear"),
         (&with("Is pending", "TRUE").replace("Completed", "FALSE"), "--map skip=", "skip=Is pending:TRUE"),
         (&with("Cleared", "no").replace("Completed", "yes"), "--map skip=", "skip=Cleared:no"),
@@ -185,6 +185,7 @@ fn the_currency_is_the_files_and_an_unclear_one_is_asked_for() {
         ("Amount (GEL)", "28.45", "EUR", "GEL"),
         ("Crédit euros", "28,45", "GBP", "EUR"),
         ("Betrag in CHF", "28.45", "EUR", "CHF"),
+        ("Amount;Unit", "28.45;PLN", "EUR", "PLN"),
         ("Amount", "$28.45", "CAD", "CAD"),
         ("Amount", "C$28.45", "USD", "CAD"),
         ("Amount", "28,45 kr", "NOK", "NOK"),
@@ -193,7 +194,7 @@ fn the_currency_is_the_files_and_an_unclear_one_is_asked_for() {
     }
     for (header, amount, question) in [
         ("Amount", "$28.45", "--currency USD"),
-        ("Amount;Unit", "28.45;PLN", "could change the currency"),
+        ("Amount;Memo 2;Unit;Other", "28.45;x;PLN;CZK", "could change the currency"),
         ("Amount (EUR);Currency", "28.45;USD", "differs from the currency"),
         ("Amount (cents)", "2845", "--map unit=cents"),
         ("Amount", "#VALUE!", "line 2, column Amount"),

@@ -151,6 +151,15 @@ fn a_running_balance_gives_the_balances_of_a_table_in_either_order() {
 }
 
 #[test]
+fn an_iban_that_each_row_has_is_the_accounts() {
+    let rows = "DE02120300000000202051,2027-01-14,5.00\n".repeat(3);
+    assert_eq!(
+        periods(&read(format!("Xa,Date,Amount\n{rows}")).unwrap()),
+        ["DE02120300000000202051|EUR||15.00|"]
+    );
+}
+
+#[test]
 fn a_debit_that_cannot_be_read_is_counted_and_noted() {
     let statement = read("Date,Memo,Amount\n2027-01-14,R-17,5.00\n2027-01-32,Rent,-4.00\n").unwrap();
     assert_eq!((statement.debits, statement.unread_debits, statement.outgoing.len()), (1, 1, 0));

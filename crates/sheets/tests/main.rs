@@ -5,5 +5,6 @@ mod bank;
 mod bank_formats;
 mod formats;
 mod fuzz;
+mod judged;
 mod phones;
 mod rates;

@@ -33,7 +33,7 @@ fn an_unclear_or_invalid_list_is_refused() {
         ("001565aabbcc,101\n", "--map extension=\"2\""),
         ("mac\n", "the file has no rows"),
         ("mac,number,user\n001565aabbcc,1,2\n", "\"number\" and \"user\" both match extension"),
-        ("mac,Desk ext\n001565aabbcc,101\n", "\"Desk ext\" may hold extensions"),
+        ("mac,Desk ext,Old ext\n001565aabbcc,101,102\n", "\"Desk ext\" may hold extensions"),
         ("mac,ext\n001565aabbcc,101\n,103\n", "line 3: the MAC address is missing"),
         ("mac\n001565aabbcc\n00-15-65-aa-bb-cc\n", "line 3, column mac: \"001565aabbcc\" is listed twice"),
         ("mac\n0015\n0016\n", "such as 00:15:65:aa:bb:cc (also line 3)"),

@@ -74,14 +74,14 @@ fn columns_are_found_by_header_mapping_or_content() {
         ("prefix rate\n31 0.1\n", "", "+31 0.10"),
     ]);
     assert_refused(&[
-        ("a,b\n1,2\n", "", "cannot find the prefix column"),
+        ("a,b\n1,2\n", "", "cannot find the per_minute column"),
         ("", "", "the file has no rows"),
         ("code,rate\n", "", "the file has no rows"),
         ("code,rate,price\n1,2,3\n", "", "both match per_minute"),
         ("a,b\n1,2\n", "prefix=c", "found: a, b"),
         ("a,b\n1,2\n", "prize=a", "cannot map a column to prize"),
         ("Belgium,32,0.2\nSpain,34,0.3\n", "prefix=32,per_minute=0.2", "give column numbers"),
-        ("31,0.1,0.2\n", "", "cannot find the per_minute column"),
+        ("31,0.1,0.2\n", "", "both match per_minute"),
     ]);
 }
 

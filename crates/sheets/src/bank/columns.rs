@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use jiff::civil::Date;
-
-use tandem_state::Message;
-
+use super::{amounts, texts};
 use crate::cells::amount::{self, DIRECTIONS};
 use crate::cells::date::{self, Order};
-use crate::layout::{Doubt, Layout, Role, SKIP, Schema, Words, is_among};
+use crate::cells::{self, yes_or_no};
+use crate::errors::ImportError;
+use crate::judge::{Clue, Column};
+use crate::layout::{Doubt, Layout, Role, SKIP, Schema, Words};
 use crate::rates::currency;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,13 +48,17 @@ pub(super) const STATUSES: Words = Words([
     ),
 ]);
 const STATUS_HEADERS: &str = "status statut estado stato result outcome ergebnis";
-const YES: &str = "y yes true 1 x ja wahr oui";
-const NO: &str = "n no false 0 nein falsch non";
 /// Words in the headers of columns that classify a transaction.
 const KINDS: &str = "type typ art kind code sens sign direction tipo soort indicator";
-/// The headers of texts that some banks spread over numbered columns.
-const NUMBERED_TEXTS: &str = "vwz verwendungszweck omschrijving mededeling reference description details memo text \
-    narrative remittanceinformation";
+const VALUE_DATES: &str = "value valut valeur valor wert rente interest walut";
+const DATE: Clue = Clue {
+    fits: cells::is_date,
+    hints: "book buchung boek bokf post complet compta contab ksieg zauct",
+    against: &[VALUE_DATES, "due"],
+};
+const VALUE_DATE: Clue = Clue { hints: VALUE_DATES, against: &[], ..DATE };
+const CURRENCY: Clue =
+    Clue { fits: cells::is_currency, hints: "account konto счета", against: &[amounts::SIDE_AMOUNTS] };
 
 // Headers are compared without their letters outside ASCII, so `Währung` is `whrung`.
 pub(super) const SCHEMA: Schema<Field> = Schema {
@@ -144,49 +148,75 @@ pub(super) const SCHEMA: Schema<Field> = Schema {
             .collect::<String>()
             .to_ascii_lowercase()
     },
-    is_data: |cell| day(cell, Order::DayFirst).or_else(|| day(cell, Order::MonthFirst)).is_some(),
+    is_data: |cell| {
+        date::day_of(cell, Order::DayFirst).or_else(|| date::day_of(cell, Order::MonthFirst)).is_some()
+    },
+    fits,
+    first_wins: &[
+        Field::Date,
+        Field::ValueDate,
+        Field::Payer,
+        Field::Text,
+        Field::Reference,
+        Field::Description,
+    ],
 };
 
-/// The date in a cell, without any time that follows it.
-pub(super) fn day(cell: &str, order: Order) -> Option<Date> {
-    let before_time = cell.split_once(':').and_then(|(start, _)| start.rsplit_once([' ', 'T']));
-    date::day(before_time.map_or(cell, |(date, _)| date), order)
-}
-
-/// `Info` and `State` head other texts than statuses too, and `Balance` other things than amounts.
-pub(super) fn fits(field: Field, cell: &str) -> bool {
+/// `Info` and `State` head other texts than statuses too, and `Valuta` a date or a currency.
+fn fits(field: Field, cell: &str) -> bool {
     match field {
         Field::Status => cell.split(' ').chain([cell]).any(|word| STATUSES.known(word).is_some()),
         Field::Balance => amount::is_negative(cell).is_some(),
+        Field::Date | Field::ValueDate => (SCHEMA.is_data)(cell),
+        Field::Amount | Field::Credit | Field::Debit => cells::has_digit(cell) || cells::is_blank(cell),
+        Field::Direction => cell.len() < 3 || !cells::is_amount(cell),
         _ => true,
     }
 }
 
-/// Completes the roles of the columns, and checks that a date and an amount can be read.
-pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), Message> {
-    if sheet.header.is_none() {
-        sheet.infer(Field::Date, |all, at| all.has_only(at, SCHEMA.is_data));
-        if !sheet.has(Field::Credit) {
-            let is_amount = |cell: &str| cell.contains(['.', ',']) && amount::is_negative(cell).is_some();
-            sheet.infer(Field::Amount, |all, at| all.has_only(at, is_amount));
-        }
-    }
-    if !sheet.has(Field::Amount) && !sheet.has(Field::Credit) {
-        return Err(sheet.missing("amount"));
-    }
-    if !sheet.has(Field::Date) && !sheet.has(Field::ValueDate) {
-        return Err(sheet.missing("date"));
-    }
+/// Gives the columns their roles, and checks that a date and an amount can be read.
+pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), ImportError> {
+    sheet.recognize_headers();
+    sheet.take_named(Field::ValueDate, &VALUE_DATE);
+    // Banks put the booking date, or one close to it, before the value date.
+    sheet.take(
+        Field::Date,
+        &sheet
+            .candidates(&DATE)
+            .named_or(|_| !sheet.has(Field::ValueDate) || sheet.is_judged(Field::ValueDate))
+            .first(),
+    );
+    sheet.fall_back(&[Field::Date, Field::ValueDate]);
+    amounts::find(sheet);
     find_direction(sheet);
-    find_texts(sheet)
+    if is_unsigned(sheet) {
+        amounts::check_unsigned(sheet);
+    }
+    if !has_currency_in_header(sheet) {
+        let follows_amount =
+            |column: &Column<'_>| sheet.column(Field::Amount).is_some_and(|at| at + 1 == column.at);
+        sheet.take(Field::Currency, &sheet.candidates(&CURRENCY).preferring(follows_amount));
+    }
+    sheet.take_first(Field::Status, |sheet, column| {
+        sheet.has_only(column.at, |cell| STATUSES.known(cell).is_some())
+            && sheet.first_with(column.at, |cell| STATUSES.known(cell) == Some(false)).is_some()
+    });
+    texts::find(sheet)?;
+    sheet.require(&[&[Field::Amount, Field::Credit, Field::Debit], &[Field::Date, Field::ValueDate]])
+}
+
+fn has_currency_in_header(sheet: &Sheet<'_>) -> bool {
+    let headers = [Field::Amount, Field::Credit].map(|field| sheet.label_of(field));
+    headers.iter().any(|header| currency::named_in(header).next().is_some())
 }
 
 /// Whether the amounts say nothing about their direction.
-fn is_unsigned(sheet: &Sheet<'_>) -> bool {
+pub(super) fn is_unsigned(sheet: &Sheet<'_>) -> bool {
     let has_no_minus = |at: usize| sheet.values(at).all(|cell| amount::is_negative(cell) != Some(true));
     !sheet.has(Field::Credit)
         && !sheet.has(Field::Direction)
         && sheet.column(Field::Amount).is_some_and(has_no_minus)
+        && !amounts::are_confirmed(sheet)
 }
 
 /// Finds a column that has only marks such as `CR` and `DR`, without which unsigned debits would count as credits.
@@ -194,31 +224,17 @@ fn find_direction(sheet: &mut Sheet<'_>) {
     if !is_unsigned(sheet) {
         return;
     }
-    let has_marks =
-        |all: &Sheet<'_>, at: usize| all.has_only(at, |cell| DIRECTIONS.read(all.mapping, cell).is_some());
-    sheet.infer(Field::Direction, has_marks);
-    let description = sheet.column(Field::Description).filter(|_| sheet.mapping.get("description").is_none());
-    if let Some(column) = description.filter(|at| !sheet.has(Field::Direction) && has_marks(sheet, *at)) {
-        sheet.assign(column, Role::Read(Field::Direction));
-    }
-}
-
-fn find_texts(sheet: &mut Sheet<'_>) -> Result<(), Message> {
-    let is_text = |column: &usize| {
-        let header = (SCHEMA.normalize)(sheet.header_of(*column));
-        let name = header.trim_end_matches(|c: char| c.is_ascii_digit());
-        let has_prose =
-            || sheet.values(*column).any(|cell| cell.chars().filter(|c| c.is_alphabetic()).count() > 3);
-        (name.len() < header.len() && is_among(NUMBERED_TEXTS, name))
-            || (sheet.header.is_none() && has_prose())
+    let has_marks = |at: &usize| {
+        sheet.has_only(*at, |cell| cell == "-" || DIRECTIONS.read(sheet.mapping, cell).is_some())
     };
-    let guessed = sheet.unknown().filter(is_text).filter(|column| doubt(sheet, *column).is_none());
-    let mut columns: Vec<usize> = guessed.collect();
-    for wanted in sheet.mapping.all("more_text") {
-        columns.push(sheet.only(wanted)?);
+    let has_words = |at: &usize| sheet.values(*at).any(|cell| cell != "-");
+    let description = sheet.column(Field::Description).filter(|_| sheet.mapping.get("description").is_none());
+    let found: Vec<usize> = sheet.unknown().filter(has_marks).filter(has_words).collect();
+    match (found.as_slice(), description.filter(has_marks)) {
+        ([only], _) => sheet.judge(*only, Field::Direction),
+        (_, Some(column)) => sheet.assign(column, Role::Read(Field::Direction)),
+        _ => {}
     }
-    columns.into_iter().for_each(|column| sheet.assign(column, Role::Read(Field::MoreText)));
-    Ok(())
 }
 
 /// The reason why an unread column needs the user's decision, if there is one.
@@ -230,14 +246,15 @@ pub(super) fn doubt<'a>(sheet: &Sheet<'a>, column: usize) -> Option<Doubt<'a>> {
     let is_status = !sheet.has(Field::Status) && sheet.header_has(column, STATUS_HEADERS);
     // A column such as `Pending` or `Cleared` answers with yes or no.
     let answers = sheet.header_of(column).split([' ', '_', '?']).find_map(|word| STATUSES.known(word));
-    let status = answers.and_then(|is_booked| {
-        found((subject, SKIP), &|cell| is_among(if is_booked { NO } else { YES }, cell))
-    });
+    let status =
+        answers.and_then(|is_booked| found((subject, SKIP), &|cell| yes_or_no(cell) == Some(!is_booked)));
     let status = status.or_else(|| {
         found((subject, "status"), &|cell| STATUSES.known(cell).map_or(is_status, |is_booked| !is_booked))
     });
-    let is_named =
-        !sheet.has(Field::Currency) && sheet.has_only(column, |cell| currency::meanings(cell).is_some());
+    let is_named = !sheet.has(Field::Currency)
+        && !has_currency_in_header(sheet)
+        && sheet.has_only(column, cells::is_currency)
+        && sheet.columns.get(column).is_some_and(|column| !column.speaks_against(&CURRENCY));
     status.or_else(|| found(("the currency", "currency"), &|_| is_named)).or_else(|| {
         found(("an amount's sign", "direction"), &|_| true)
             .filter(|_| is_unsigned(sheet) && may_be_marks(sheet, column))

@@ -6,7 +6,7 @@ use jiff::civil::Date;
 use tandem_state::billing::money::Money;
 use tandem_state::{Message, message};
 
-use super::columns::{Field, Sheet, day};
+use super::columns::{Field, Sheet};
 use super::is_currency;
 use crate::cells::amount;
 use crate::cells::date::{self, Order};
@@ -21,6 +21,8 @@ const AMOUNTS: [Field; 3] = [Field::Amount, Field::Credit, Field::Debit];
 pub(super) struct Format {
     /// `None` if no date shows it.
     order: Option<Order>,
+    /// The order that a question proposes.
+    likelier: Order,
     /// `None` if no amount shows it.
     mark: Option<char>,
     in_cents: bool,
@@ -36,14 +38,14 @@ impl Format {
         let cells = |fields: &[Field]| -> Vec<&str> {
             fields.iter().filter_map(|field| sheet.column(*field)).flat_map(|at| sheet.values(at)).collect()
         };
+        let (amounts, headers) = (cells(&AMOUNTS), AMOUNTS.map(|field| sheet.label_of(field)));
+        let mark = decimal::mark_of(sheet.mapping, amounts.iter().chain(&cells(&[Field::Balance])).copied())?;
         let order = match sheet.mapping.get("date_order") {
             Some("dmy") => Some(Order::DayFirst),
             Some("mdy") => Some(Order::MonthFirst),
             Some(_) => return Err("date_order must be dmy or mdy".into()),
-            None => cells(&[Field::Date, Field::ValueDate]).into_iter().find_map(date::revealed_order),
+            None => sheet.date_order(&[Field::Date, Field::ValueDate], mark),
         };
-        let (amounts, headers) = (cells(&AMOUNTS), AMOUNTS.map(|field| sheet.label_of(field)));
-        let mark = decimal::mark_of(sheet.mapping, amounts.iter().chain(&cells(&[Field::Balance])).copied())?;
         let in_cents = currency::is_in_cents(sheet.mapping, headers.join(" ").trim())?;
         let of_headers = || headers.iter().flat_map(|header| names_in(header));
         let names: BTreeSet<&str> = match sheet.has(Field::Currency) {
@@ -67,7 +69,8 @@ impl Format {
             (true, true) => given,
         };
         let is_stated = !names.is_empty() || (!titled.is_empty() && !sheet.has(Field::Currency));
-        Ok(Format { order, mark, in_cents, currency: currency.to_owned(), is_stated })
+        let likelier = sheet.likelier_order(&[Field::Date, Field::ValueDate]);
+        Ok(Format { order, likelier, mark, in_cents, currency: currency.to_owned(), is_stated })
     }
 
     pub(super) fn note(&self, sheet: &Sheet<'_>) -> Option<Message> {
@@ -105,16 +108,13 @@ impl Format {
 
     /// `None` for an empty cell.
     pub(super) fn date(&self, cell: &str) -> Result<Option<Date>, Message> {
-        let found = day(cell, self.order.unwrap_or(Order::DayFirst));
+        let found = date::day_of(cell, self.order.unwrap_or(Order::DayFirst));
         match found {
             _ if cell.is_empty() => Ok(None),
             None => Err("is not a date such as 2026-01-15".into()),
-            Some(_) if self.order.is_none() && day(cell, Order::MonthFirst) != found => Err(advise!(
-                message!(unclear_date, "may have the day or the month first"),
-                "; use {} or {}",
-                Answer::word("date_order", "dmy"),
-                Answer::word("date_order", "mdy")
-            )),
+            Some(_) if self.order.is_none() && date::day_of(cell, Order::MonthFirst) != found => Err(self
+                .likelier
+                .offer(message!(unclear_date, "may have the day or the month first"), "date_order")),
             Some(_) => Ok(found),
         }
     }

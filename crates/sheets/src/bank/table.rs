@@ -10,11 +10,12 @@ use super::collector::{Collector, Way};
 use super::columns::{self, Field, SCHEMA, STATUSES, Sheet};
 use super::format::Format;
 use super::running::{self, Step};
-use super::{Incoming, Statement, real_reference};
+use super::{Incoming, Statement, texts};
 use crate::cells::amount::DIRECTIONS;
 use crate::cells::iban_in;
 use crate::errors::{ImportError, RowErrors};
-use crate::layout::{Layout, Role, is_among};
+use crate::judge::Column;
+use crate::layout::is_among;
 use crate::mapping::Mapping;
 use crate::report::{Report, RowNotes};
 use crate::table::{Limits, Row};
@@ -44,27 +45,33 @@ fn fault<E: Into<Message>>(field: Field) -> impl Fn(E) -> Fault {
 
 pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<Statement, ImportError> {
     let table = SCHEMA.read(bytes, mapping, Limits::of_tenant(bytes.len()))?;
-    let mut sheet = Layout::checked(&table, &SCHEMA, mapping, columns::fits)?;
-    columns::settle(&mut sheet)?;
-    sheet.refuse_doubts(|column| columns::doubt(&sheet, column))?;
-    let format = Format::of(&sheet, currency)?;
+    SCHEMA.ask_once((&table, mapping), columns::settle, |sheet| read_rows(&sheet, currency))
+}
+
+fn read_rows(sheet: &Sheet<'_>, currency: &str) -> Result<Statement, ImportError> {
+    sheet.refuse_doubts(|column| columns::doubt(sheet, column))?;
+    let (format, mapping) = (Format::of(sheet, currency)?, sheet.mapping);
+    // On a card's statement, the balance is a debt.
+    let checks_balance =
+        !sheet.is_judged(Field::Balance) || (columns::is_unsigned(sheet) && !mapping.is_given());
     let is_credit = |cell: &str| DIRECTIONS.read(mapping, cell) == Some(true);
     let marks_credits =
         sheet.column(Field::Direction).is_some_and(|column| sheet.values(column).any(is_credit));
     let mut reader = RowReader {
-        sheet: &sheet,
+        sheet,
         format: &format,
         pending: 0,
         unread_debits: 0,
         accounts: BTreeMap::new(),
         marks_credits,
+        checks_balance,
         last: None,
     };
     let (mut errors, mut notes) = (RowErrors::default(), RowNotes::default());
-    let sections = sections(&sheet);
+    let sections = sections(sheet);
     for row in sheet.rows.iter().copied() {
         let line = || format!("line {}", row.line());
-        if let Some(note) = reason_to_omit(&sheet, row) {
+        if let Some(note) = reason_to_omit(sheet, row) {
             notes.add(note, line);
         } else if sections.range(..row.line()).next_back().is_some_and(|(_, is_pending)| *is_pending) {
             notes.add("rows under a heading for pending transactions are left out", line);
@@ -75,8 +82,17 @@ pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<St
     }
     errors.check()?;
     let mut report = sheet.report();
-    report.notes.extend(notes.texts().chain(format.note(&sheet)));
-    Ok(reader.finish(report)?)
+    report.notes.extend(notes.texts().chain(format.note(sheet)));
+    let mut statement = reader.finish(report)?;
+    if !statement.credits.is_empty() && statement.credits.iter().all(|credit| credit.text.is_empty()) {
+        let note = message!(no_texts, "no transfer has a text, so none can match an invoice");
+        statement.report.notes.push(advise!(
+            note,
+            "; name its column with {}",
+            Answer::open("text", "COLUMN")
+        ));
+    }
+    Ok(statement)
 }
 
 /// The lines of the headings below the header, and whether each heads pending transactions.
@@ -124,6 +140,7 @@ struct RowReader<'a, 'b> {
     /// The booked rows of each account and currency.
     accounts: BTreeMap<(String, String), Vec<(Step, BankCredit)>>,
     marks_credits: bool,
+    checks_balance: bool,
     /// The amount and the balance of the preceding row.
     last: Option<(Money, Money)>,
 }
@@ -132,7 +149,7 @@ impl<'a> RowReader<'a, '_> {
     /// Counts a row, or adds its transaction.
     fn add(&mut self, row: Row<'a>) -> Result<(), Fault> {
         let (sheet, format) = (self.sheet, self.format);
-        if sheet.header.and_then(Row::fields).is_some_and(|fields| row.width() > fields) {
+        if sheet.is_long(row) && !texts::has_surplus_text(sheet, row) {
             return Err(fault(Field::Amount)("is in a row that has more columns than the header"));
         }
         let status = sheet.cell(row, Field::Status);
@@ -166,7 +183,11 @@ impl<'a> RowReader<'a, '_> {
         let mut collector = Collector::default();
         collector.result =
             Statement { pending, unread_debits, debits: unread_debits, report, ..Statement::default() };
-        let titled = sheet.remarks.iter().find_map(|row| iban_in(&row.text())).unwrap_or_default();
+        let is_constant =
+            |column: &&Column<'_>| column.is_dense && column.cells.len() > 2 && column.distinct() == 1;
+        let of_rows = || sheet.unread().filter(is_constant).find_map(|column| iban_in(column.cells.first()?));
+        let titled =
+            sheet.remarks.iter().find_map(|row| iban_in(&row.text())).or_else(of_rows).unwrap_or_default();
         for ((account, currency), rows) in accounts {
             let balances = running::balances(rows.iter().map(|(step, _)| *step).collect());
             for (step, one) in rows {
@@ -185,15 +206,7 @@ impl<'a> RowReader<'a, '_> {
         let date_of = |field: Field| self.format.date(cell(field)).map_err(fault(field));
         let value_date = date_of(Field::ValueDate)?;
         let date = date_of(Field::Date)?.or(value_date).ok_or("is empty").map_err(fault(Field::Date))?;
-        let more = self
-            .sheet
-            .roles
-            .iter()
-            .zip(row.cells())
-            .filter(|(role, _)| **role == Role::Read(Field::MoreText));
-        let texts = [cell(Field::Text), cell(Field::Reference), cell(Field::Description)];
-        let texts = texts.into_iter().chain(more.map(|(_, text)| text));
-        let text = &texts.map(real_reference).collect::<Vec<_>>().join(" ");
+        let text = &texts::of(self.sheet, row);
         let (reference, payer, account) = (cell(Field::Id), cell(Field::Payer), cell(Field::Account));
         let balance = self.format.amount(cell(Field::Balance), currency).ok();
         let step = Step {
@@ -213,8 +226,11 @@ impl<'a> RowReader<'a, '_> {
         let sheet = self.sheet;
         let read = |field: Field| self.format.amount(sheet.cell(row, field), currency).map_err(fault(field));
         let outgoing = |amount: Money| amount.min(amount.negated());
-        if sheet.has(Field::Credit) {
-            return Ok(read(Field::Credit)?.plus(outgoing(read(Field::Debit)?)));
+        if sheet.has(Field::Credit) || !sheet.has(Field::Amount) {
+            let credit = read(Field::Credit)?;
+            let debit =
+                if sheet.has(Field::Debit) || !credit.is_zero() { Field::Debit } else { Field::Amount };
+            return Ok(credit.plus(outgoing(read(debit)?)));
         }
         let (amount, mark) = (read(Field::Amount)?, sheet.cell(row, Field::Direction));
         match DIRECTIONS.read(sheet.mapping, mark) {
@@ -239,7 +255,7 @@ impl<'a> RowReader<'a, '_> {
         let last = std::mem::replace(&mut self.last, balance.map(|balance| (amount, balance)));
         let Some(((earlier, before), after)) = last.zip(balance) else { return Ok(()) };
         let explains = |step: Money| step == amount || step == earlier.negated();
-        if explains(before.minus(after)) && !explains(after.minus(before)) {
+        if self.checks_balance && explains(before.minus(after)) && !explains(after.minus(before)) {
             let cause = advise!(
                 message!(signs_contradicted, "contradicts the sign of the amounts"),
                 "; map the column of marks with {}, or skip this one with {}",

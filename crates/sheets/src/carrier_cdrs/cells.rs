@@ -1,6 +1,5 @@
 //! Numbers, times, durations and prices as carriers write them in CDRs.
 
-use std::borrow::Cow;
 use std::fmt;
 use std::num::NonZeroU64;
 
@@ -9,17 +8,19 @@ use jiff::tz::TimeZone;
 use tandem_state::billing::money::Money;
 use tandem_state::{ClusterTime, Message, message};
 
-use super::{BilledCall, Field, STATUSES, Sheet, UTC};
+use super::columns::{Field, STATUSES, Sheet};
+use super::{BilledCall, Context};
 use crate::cells::date::{self, Bound, Order};
+use crate::cells::number::{self, Dialling, SHORT_CODE_MAX};
+use crate::cells::{self, duration};
 use crate::decimal;
-use crate::errors::excerpt;
+use crate::errors::{excerpt, in_cell};
 use crate::rates::{amount, currency};
 use crate::table::Row;
-use crate::{Answer, advise};
 
-/// The most digits of a short code, such as an emergency number. It has no country.
-const SHORT_CODE_MAX: usize = 6;
 const NOT_A_TIME: &str = "is not a date and time such as 2026-11-22 13:00:05";
+/// The rows that show how a file writes its numbers.
+const SAMPLED_MAX: usize = 2_000;
 
 /// A called number. Its digits follow a 1, which keeps their leading zeros.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,11 +58,28 @@ impl CallKey {
     }
 }
 
+/// How a file writes its numbers. National ones are in the country of the trunk, or else in that of the callers.
+pub(super) fn dialling<'a>(sheet: &mut Sheet<'a>, context: Context<'a>) -> Result<Dialling<'a>, Message> {
+    let of_callers =
+        || sheet.unread().filter(|column| column.holds(cells::is_phone)).find_map(number::only_country);
+    let home =
+        Some(context.country).filter(|country| !country.is_empty()).or_else(of_callers).unwrap_or_default();
+    let numbers: Vec<&str> =
+        sheet.rows.iter().take(SAMPLED_MAX).map(|row| sheet.cell(*row, Field::To)).collect();
+    let dialling = Dialling::of(&numbers, sheet.mapping, home)?;
+    if let Some((row, cell)) = sheet.rows.iter().zip(numbers).find(|(_, cell)| dialling.is_unplaced(cell)) {
+        sheet.ask_or_note(in_cell(row.line(), &sheet.label_of(Field::To), cell, number::national_number()));
+    }
+    sheet.notes.extend(
+        dialling
+            .note(sheet.rows.iter().take(SAMPLED_MAX).map(|row| sheet.cell(*row, Field::To)), sheet.mapping),
+    );
+    Ok(dialling)
+}
+
 /// How one file writes its values.
 pub(super) struct Formats<'a> {
-    zone: &'a TimeZone,
-    /// Saves the conversion of each row's time.
-    is_utc: bool,
+    zone: TimeZone,
     order: Order,
     amounts: amount::Format<'a>,
     /// Every price is written as a debit, with a minus sign.
@@ -70,25 +88,16 @@ pub(super) struct Formats<'a> {
     length: (Field, u64),
     /// `None` if no price or length shows it.
     decimal_mark: Option<char>,
-    /// The calling code of national numbers.
-    country: &'a str,
-    /// The tech prefix in front of each number.
-    strip: &'a str,
+    dialling: Dialling<'a>,
 }
 
 impl<'a> Formats<'a> {
     pub(super) fn of(
         sheet: &Sheet<'a>,
-        currency: &'a str,
-        zone: &'a TimeZone,
+        context: Context<'a>,
+        dialling: Dialling<'a>,
     ) -> Result<Formats<'a>, Message> {
-        let mapping = sheet.mapping;
-        let country = mapping.get("country").unwrap_or_default().trim_start_matches('+');
-        if country.len() > 3 || !country.bytes().all(|byte| byte.is_ascii_digit()) {
-            return Err(
-                format!("country must be a calling code such as 44, not {:?}", excerpt(country)).into()
-            );
-        }
+        let (mapping, currency) = (sheet.mapping, context.currency);
         let header = sheet.label_of(Field::Price);
         let in_cents = currency::is_in_cents(mapping, &header)?;
         if let Some(other) = currency::named_in(&header).find(|name| !currency::means(name, currency)) {
@@ -107,18 +116,19 @@ impl<'a> Formats<'a> {
             lengths.into_iter().rfind(is_chosen).map_or((Field::Seconds, 1_000), |(of, _, ms)| (of, ms));
         let numbers = prices().chain(sheet.rows.iter().map(|row| sheet.cell(*row, length.0)));
         let decimal_mark = decimal::mark_of(mapping, numbers)?;
-        let is_in_utc = |field| sheet.column(field).is_some_and(|column| sheet.header_has(column, UTC));
+        let in_header =
+            [Field::Start, Field::Date].into_iter().find_map(|field| date::zone_in(&sheet.label_of(field)));
+        // A zone that the user has chosen overrules a header, unless that says UTC.
+        let in_header = in_header.filter(|zone| *context.zone == TimeZone::UTC || *zone == TimeZone::UTC);
         Ok(Formats {
-            zone,
-            is_utc: *zone == TimeZone::UTC || is_in_utc(Field::Start) || is_in_utc(Field::Date),
-            order: date_order(sheet)?,
+            zone: in_header.unwrap_or_else(|| context.zone.clone()),
+            order: date_order(sheet, decimal_mark, context.country)?,
             amounts: amount::Format { currency, has_decimal_comma, in_cents, has_marked_cents: false },
             is_negated: prices()
                 .all(|cell| cell.starts_with('-') || !cell.contains(|c| matches!(c, '1'..='9'))),
             length,
             decimal_mark,
-            country,
-            strip: mapping.get("strip").unwrap_or_default(),
+            dialling,
         })
     }
 
@@ -130,11 +140,7 @@ impl<'a> Formats<'a> {
     ) -> Result<Option<BilledCall>, (Field, Message)> {
         let cell = |field: Field| sheet.cell(row, field);
         let fault = |field: Field, cause: &str| (field, Message::from(cause));
-        let (length, unit_ms) = self.length;
-        let written =
-            decimal::without_groups(cell(length), self.decimal_mark).map_err(|cause| (length, cause))?;
-        let seconds = duration(&written, unit_ms)
-            .ok_or_else(|| fault(length, "is not a duration such as 65 or 0:01:05"))?;
+        let seconds = self.seconds(sheet, row)?;
         let price = self.price(cell(Field::Price)).map_err(|cause| (Field::Price, cause))?;
         let is_answered = || match cell(Field::Status) {
             "" => Ok(true),
@@ -142,7 +148,7 @@ impl<'a> Formats<'a> {
                 STATUSES.read(sheet.mapping, word).ok_or_else(|| (Field::Status, STATUSES.question(word)))
             }
         };
-        if price == Money(0) && (seconds == 0 || !is_answered()?) {
+        if price.unwrap_or_default() == Money(0) && (seconds == 0 || !is_answered()?) {
             return Ok(None);
         }
         let (named, own) = (cell(Field::Currency), self.amounts.currency);
@@ -152,73 +158,69 @@ impl<'a> Formats<'a> {
                 format!("differs from the currency of the trunk's rate deck, {own}").into(),
             ));
         }
-        let to = self.number(cell(Field::To)).map_err(|cause| (Field::To, cause))?;
+        let (digits, _) = self.dialling.read(cell(Field::To)).map_err(|cause| (Field::To, cause))?;
         let when = if sheet.has(Field::Start) { Field::Start } else { Field::Date };
         let (time, repeat_min) =
-            self.time(cell(Field::Date), cell(Field::Start)).ok_or_else(|| fault(when, NOT_A_TIME))?;
+            self.time(sheet, row, Field::Start).ok_or_else(|| fault(when, NOT_A_TIME))?;
+        let to = Number::of(&digits);
         let call_id = CallKey::of(cell(Field::CallId));
         Ok(Some(BilledCall { line: row.line(), to, time, repeat_min, seconds, price, call_id }))
     }
 
-    fn price(&self, cell: &str) -> Result<Money, Message> {
-        match cell.strip_prefix('-').filter(|_| self.is_negated).unwrap_or(cell) {
-            "" => Ok(Money(0)),
-            cell => amount::parse(cell, self.amounts).map(|(price, _)| price),
+    fn seconds(&self, sheet: &Sheet<'a>, row: Row<'a>) -> Result<u32, (Field, Message)> {
+        let (length, unit_ms) = self.length;
+        if sheet.has(length) {
+            let cell =
+                Some(sheet.cell(row, length)).filter(|cell| !cells::is_blank(cell)).unwrap_or_default();
+            let written =
+                decimal::without_groups(cell, self.decimal_mark).map_err(|cause| (length, cause))?;
+            return duration::seconds(&written, unit_ms)
+                .ok_or_else(|| (length, "is not a duration such as 65 or 0:01:05".into()));
         }
-    }
-
-    fn number(&self, cell: &str) -> Result<Number, Message> {
-        let user = cell.split_once(':').map_or(cell, |(_, rest)| rest);
-        let user = user.split(['@', ';']).next().unwrap_or(user);
-        let user = user.strip_prefix(self.strip).unwrap_or(user);
-        let digits: Cow<'_, str> = match user.trim_start_matches('+') {
-            plain if plain.bytes().all(|byte| byte.is_ascii_digit()) => Cow::Borrowed(plain),
-            other => Cow::Owned(other.chars().filter(char::is_ascii_digit).collect()),
+        if cells::is_blank(sheet.cell(row, Field::Start)) {
+            return Ok(0);
+        }
+        let time =
+            |field: Field| self.time(sheet, row, field).ok_or_else(|| (field, Message::from(NOT_A_TIME)));
+        let ((start, _), (end, _)) = (time(Field::Start)?, time(Field::End)?);
+        // A time of day that is before the start is on the next day.
+        let end = if end < start && cells::is_clock(sheet.cell(row, Field::End)) {
+            end.plus_ms(86_400_000)
+        } else {
+            end
         };
-        if digits.is_empty() || !user.chars().all(|c| c.is_ascii_digit() || "+-()./' ".contains(c)) {
-            return Err("is not a phone number; a spreadsheet must keep numbers as text".into());
-        }
-        if user.contains('+') || digits.len() <= SHORT_CODE_MAX {
-            return Ok(Number::of(&digits));
-        }
-        // Elsewhere 011 starts a national number, as in Leeds.
-        let exit = if matches!(self.country, "" | "1") && digits.starts_with("011") { "011" } else { "00" };
-        if let Some(international) = digits.strip_prefix(exit) {
-            return Ok(Number::of(international));
-        }
-        match (self.country, digits.strip_prefix('0')) {
-            ("", Some(_)) => Err(advise!(
-                message!(national_number, "is a national number"),
-                "; give its calling code, as in {}",
-                Answer::open("country", "44")
-            )),
-            // Italian numbers keep their zero.
-            ("39", Some(_)) => Ok(Number::of(&format!("39{digits}"))),
-            (country, Some(national)) => Ok(Number::of(&format!("{country}{national}"))),
-            ("1", None) if digits.len() == 10 => Ok(Number::of(&format!("1{digits}"))),
-            (_, None) => Ok(Number::of(&digits)),
+        let seconds = end.0.checked_sub(start.0).and_then(|ms| u32::try_from(ms / 1_000).ok());
+        seconds.ok_or_else(|| (Field::End, "is before the call's start".into()))
+    }
+
+    fn price(&self, cell: &str) -> Result<Option<Money>, Message> {
+        match cell.strip_prefix('-').filter(|_| self.is_negated).unwrap_or(cell) {
+            cell if cells::is_blank(cell) => Ok(None),
+            cell => amount::parse(cell, self.amounts).map(|(price, _)| Some(price)),
         }
     }
 
-    /// Either cell can hold the whole time, or they hold the date and the time of day.
-    fn time(&self, day: &str, start: &str) -> Option<(ClusterTime, u8)> {
-        let joined = || self.whole_time(&format!("{day} {start}"));
-        self.whole_time(start).or_else(joined).or_else(|| self.whole_time(day))
+    /// The field or the date can hold the whole time, or they hold the time of day and the date.
+    fn time(&self, sheet: &Sheet<'a>, row: Row<'a>, field: Field) -> Option<(ClusterTime, u8)> {
+        let own = date::zone(sheet.cell(row, Field::Zone));
+        let whole = |text: &str| self.whole_time(text, own.as_ref().unwrap_or(&self.zone));
+        let (day, time) = (sheet.cell(row, Field::Date), sheet.cell(row, field));
+        whole(time)
+            .or_else(|| whole(&format!("{day} {time}")))
+            .or_else(|| whole(day).filter(|_| field == Field::Start))
     }
 
     /// The time, and the minutes after which the clock shows it again.
-    fn whole_time(&self, text: &str) -> Option<(ClusterTime, u8)> {
-        let Some((_, after_hour)) = text.split_once(':') else {
-            return with_separators(text)
-                .map_or_else(|| Some((unix_time(text)?, 0)), |text| self.whole_time(&text));
+    fn whole_time(&self, text: &str, zone: &TimeZone) -> Option<(ClusterTime, u8)> {
+        let (time, has_offset) = match text.contains(':') {
+            true => (date::parse(text, self.order, Bound::Start)?, date::has_offset(text)),
+            false => date::without_colons(text)?,
         };
-        let time = date::parse(text, self.order, Bound::Start)?;
-        // Only UTC and GMT have a T.
-        if self.is_utc || after_hour.contains(['+', '-', 'Z', 'z', 'T', 't']) {
+        if has_offset || *zone == TimeZone::UTC {
             return Some((time, 0));
         }
         let clock = TimeZone::UTC.to_datetime(Timestamp::from_millisecond(i64::try_from(time.0).ok()?).ok()?);
-        let times = self.zone.to_ambiguous_timestamp(clock);
+        let times = zone.to_ambiguous_timestamp(clock);
         let (first, last) = (times.compatible().ok()?, times.later().ok()?);
         Some((
             ClusterTime(first.as_millisecond().try_into().ok()?),
@@ -227,65 +229,25 @@ impl<'a> Formats<'a> {
     }
 }
 
-/// The usual form of `20261014130005` or `20261014T130005Z`.
-fn with_separators(text: &str) -> Option<String> {
-    let (date, time) = text.split_at_checked(8)?;
-    let (time, zone) = time.trim_start_matches(['T', ' ']).split_at_checked(6)?;
-    let is_digits = date.bytes().chain(time.bytes()).all(|byte| byte.is_ascii_digit());
-    let (hour, minute, second) = (time.get(..2)?, time.get(2..4)?, time.get(4..)?);
-    is_digits.then(|| format!("{date} {hour}:{minute}:{second}{zone}"))
-}
-
-/// Seconds or milliseconds since 1970.
-fn unix_time(text: &str) -> Option<ClusterTime> {
-    let whole = text.split('.').next()?;
-    match (whole.len(), whole.parse::<u64>().ok()?) {
-        (10, seconds) => Some(ClusterTime(seconds * 1_000)),
-        (13, ms) => Some(ClusterTime(ms)),
-        _ => None,
-    }
-}
-
-fn date_order(sheet: &Sheet<'_>) -> Result<Order, Message> {
-    let columns = [Field::Date, Field::Start].into_iter().filter_map(|field| sheet.column(field));
-    let mut cells = columns.flat_map(|column| sheet.values(column));
+fn date_order(sheet: &Sheet<'_>, decimal_mark: Option<char>, country: &str) -> Result<Order, Message> {
+    const FIELDS: [Field; 2] = [Field::Date, Field::Start];
     let is_ambiguous = |cell: &str| {
-        let read = |order: Order| date::parse(cell, order, Bound::Start);
         cell.bytes().take(3).any(|byte| b"/-".contains(&byte))
-            && read(Order::DayFirst) != read(Order::MonthFirst)
+            && date::day_of(cell, Order::DayFirst) != date::day_of(cell, Order::MonthFirst)
     };
-    let mut has_ambiguous = false;
-    let revealed = match sheet.mapping.get("dates") {
-        Some("dmy") => Some(Order::DayFirst),
-        Some("mdy") => Some(Order::MonthFirst),
-        Some(other) => return Err(format!("dates must be dmy or mdy, not {:?}", excerpt(other)).into()),
-        None => cells.find_map(|cell| {
-            has_ambiguous = has_ambiguous || is_ambiguous(cell);
-            date::revealed_order(cell)
-        }),
-    };
-    match revealed {
-        None if has_ambiguous => Err(advise!(
-            message!(unclear_date, "the dates can be read in two ways"),
-            "; use {} or {}",
-            Answer::word("dates", "dmy"),
-            Answer::word("dates", "mdy")
-        )),
-        order => Ok(order.unwrap_or(Order::DayFirst)),
+    let mut cells =
+        FIELDS.into_iter().filter_map(|field| sheet.column(field)).flat_map(|at| sheet.values(at));
+    match sheet.mapping.get("dates") {
+        Some("dmy") => Ok(Order::DayFirst),
+        Some("mdy") => Ok(Order::MonthFirst),
+        Some(other) => Err(format!("dates must be dmy or mdy, not {:?}", excerpt(other)).into()),
+        None => match sheet.date_order(&FIELDS, decimal_mark) {
+            // Only North America puts the month first.
+            None if matches!(country, "" | "1") && cells.any(is_ambiguous) => {
+                let question = message!(unclear_date, "the dates can be read in two ways");
+                Err(sheet.likelier_order(&FIELDS).offer(question, "dates"))
+            }
+            order => Ok(order.unwrap_or(Order::DayFirst)),
+        },
     }
-}
-
-/// Parses `1:05`, `0:01:05`, or a decimal number of units, to the nearest second. An empty cell is zero.
-fn duration(cell: &str, unit_ms: u64) -> Option<u32> {
-    if cell.is_empty() {
-        return Some(0);
-    }
-    let (whole, fraction) = cell.split_once(['.', ',']).unwrap_or((cell, ""));
-    let add = |sum: u64, part: &str| sum.checked_mul(60)?.checked_add(part.parse().ok()?);
-    let units = whole.split(':').try_fold(0, add)?;
-    let mut places = fraction.chars().chain(std::iter::repeat('0')).take(3);
-    let thousandths = places.try_fold(0_u64, |sum, c| Some(sum * 10 + u64::from(c.to_digit(10)?)))?;
-    let unit_ms = if whole.contains(':') { 1_000 } else { unit_ms };
-    let us = units.checked_mul(1_000)?.checked_add(thousandths)?.checked_mul(unit_ms)?;
-    u32::try_from(us.checked_add(500_000)? / 1_000_000).ok()
 }

@@ -94,7 +94,7 @@ impl Sums {
         if let Some(billed) = billed {
             self.carrier_calls += 1;
             self.carrier_s += u64::from(billed.seconds);
-            self.carrier_price = self.carrier_price.saturating_add(billed.price.0);
+            self.carrier_price = self.carrier_price.saturating_add(billed.price.unwrap_or_default().0);
         }
         if let Some(own) = own {
             self.own_calls += 1;
@@ -193,7 +193,9 @@ fn basis_of<'a>(calls: impl Iterator<Item = Sides<'a>>) -> Basis {
 
 /// The unit to which the carrier rounds its prices, in millionths: at most a cent.
 fn price_unit(billed: &[BilledCall]) -> u64 {
-    let divides = |unit: &u64| billed.iter().all(|call| call.price.0.unsigned_abs().is_multiple_of(*unit));
+    let divides = |unit: &u64| {
+        billed.iter().filter_map(|call| call.price).all(|price| price.0.unsigned_abs().is_multiple_of(*unit))
+    };
     [10_000, 1_000, 100, 10].into_iter().find(divides).unwrap_or(1)
 }
 
@@ -206,7 +208,7 @@ struct Judge<'a> {
 impl Judge<'_> {
     fn excess(&self, (billed, own): Sides<'_>) -> Option<Money> {
         let cost = own.map_or(Some(Money(0)), |call| call.cost).filter(|_| self.rules.has_prices)?;
-        Some(Money(billed.map_or(0, |call| call.price.0).saturating_sub(cost.0)))
+        Some(billed.map_or(Some(Money(0)), |call| call.price)?.minus(cost))
     }
 
     fn kind(&self, sides: Sides<'_>) -> Option<Kind> {

@@ -7,16 +7,20 @@ use super::*;
 const NOON: ClusterTime = ClusterTime(1_795_352_400_000);
 const LONDON: &str = "+442079460000";
 
+fn in_zone(zone: &TimeZone) -> Context<'_> {
+    Context { currency: "GBP", zone, country: "", is_inbound: Some(false) }
+}
+
 fn bill(file: &str, map: &str) -> Result<Bill, ImportError> {
     let zone = TimeZone::fixed(Offset::constant(1));
-    read(file.as_bytes().to_vec(), &Mapping::parse(map).unwrap(), "GBP", &zone, &|| false)
+    read(file.as_bytes().to_vec(), &Mapping::parse(map).unwrap(), in_zone(&zone), &|| false)
 }
 
 #[test]
 fn an_abandoned_file_is_not_read_to_its_end() {
     let file = b"to,start,seconds\n+442079460000,2026-11-22T13:00:00Z,65\n";
     for is_abandoned in [false, true] {
-        let bill = read(file.to_vec(), &Mapping::default(), "GBP", &TimeZone::UTC, &|| is_abandoned);
+        let bill = read(file.to_vec(), &Mapping::default(), in_zone(&TimeZone::UTC), &|| is_abandoned);
         assert_eq!(bill.is_err(), is_abandoned);
     }
 }
@@ -52,7 +56,7 @@ fn one_call_is_read_in_the_forms_that_carriers_write() {
         ),
     ];
     for (file, map) in files {
-        let (to, price) = (Number::of(LONDON), Money(13_000));
+        let (to, price) = (Number::of(LONDON), Some(Money(13_000)));
         let expected =
             BilledCall { line: 2, to, time: NOON, repeat_min: 0, seconds: 65, price, call_id: None };
         assert_eq!(bill(file, map).unwrap().calls, [expected], "{file}");
@@ -113,7 +117,7 @@ fn own(nth: u64, to: &str, after_s: u64, talk_s: u32) -> OwnCall {
 
 fn billed(line: usize, call: &OwnCall) -> BilledCall {
     let (to, time, seconds) = (call.to, call.answer, call.talk_s);
-    BilledCall { line, to, time, repeat_min: 0, seconds, price: call.cost.unwrap(), call_id: None }
+    BilledCall { line, to, time, repeat_min: 0, seconds, price: call.cost, call_id: None }
 }
 
 fn rules() -> Rules {
@@ -131,8 +135,8 @@ fn each_kind_of_difference_is_listed_and_summed_by_destination() {
     ours.extend([own(4, "+493012345678", 0, 100), own(5, LONDON, 90_000, 30)]);
     let mut theirs = [
         BilledCall { seconds: 31, ..billed(2, &ours[0]) },
-        BilledCall { seconds: 130, price: Money(48_000), ..billed(3, &ours[1]) },
-        BilledCall { price: Money(13_000), ..billed(4, &ours[2]) },
+        BilledCall { seconds: 130, price: Some(Money(48_000)), ..billed(3, &ours[1]) },
+        BilledCall { price: Some(Money(13_000)), ..billed(4, &ours[2]) },
         billed(5, &ours[3]),
         billed(6, &ours[3]),
     ];
@@ -152,8 +156,8 @@ fn each_kind_of_difference_is_listed_and_summed_by_destination() {
 fn charged_seconds_and_rounded_prices_are_no_differences() {
     let mut ours = [own(0, LONDON, 0, 30), own(1, LONDON, 300, 61)];
     let mut theirs = [
-        BilledCall { seconds: 60, price: Money(20_000), ..billed(2, &ours[0]) },
-        BilledCall { seconds: 120, price: Money(30_000), ..billed(3, &ours[1]) },
+        BilledCall { seconds: 60, price: Some(Money(20_000)), ..billed(2, &ours[0]) },
+        BilledCall { seconds: 120, price: Some(Money(30_000)), ..billed(3, &ours[1]) },
     ];
     let result = compare(&mut theirs, &mut ours, &rules());
     assert_eq!((result.basis, result.differences.len(), result.total.excess), (Basis::Charged, 0, 14_000));
@@ -164,7 +168,7 @@ fn calls_in_both_passes_of_the_repeated_hour_find_their_partners() {
     let file =
         format!("to,start,seconds\n{LONDON},2026-10-25 01:30:00,50\n{LONDON},2026-10-25 01:30:00,30\n");
     let zone = TimeZone::get("Europe/London").unwrap();
-    let mut theirs = read(file.into_bytes(), &Mapping::default(), "GBP", &zone, &|| false).unwrap().calls;
+    let mut theirs = read(file.into_bytes(), &Mapping::default(), in_zone(&zone), &|| false).unwrap().calls;
     let mut ours = [(0, 30), (1, 50)].map(|(pass, talk_s)| {
         let start = theirs[0].time.plus_ms(pass * 3_600_000);
         OwnCall { start, answer: start, ..own(pass, LONDON, 0, talk_s) }

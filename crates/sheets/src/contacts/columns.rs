@@ -1,11 +1,15 @@
-//! Reads contacts from a table. The headers tell the columns' meaning, in English, German, French or Spanish.
+//! Reads contacts from a table. The headers tell the columns' meaning, in English, German, French or Spanish, and
+//! otherwise the cells do.
 
 use tandem_state::Message;
 use tandem_state::crm::PhoneLabel;
 
 use super::{Entry, label_of};
+use crate::judge::{self, Candidates, Clue, IDENTIFIERS};
+use crate::layout::by_shape;
 use crate::mapping::Mapping;
 use crate::table::{Limits, Reader, Row, SAMPLE_ROWS, Table};
+use crate::{cells, people};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Column {
@@ -87,6 +91,28 @@ fn header(table: &Table) -> Option<(usize, Vec<Column>)> {
         .find(|(_, all)| all.iter().any(is_name) && all.iter().any(|one| matches!(one, Column::Phone(_))))
 }
 
+/// The index of the first row and the columns, by their cells.
+fn judged(table: &Table) -> Option<(usize, Vec<Column>)> {
+    const PHONE: Clue = Clue { fits: cells::is_phone, hints: "", against: &[IDENTIFIERS] };
+    let (header, first) = by_shape(table, cells::is_phone);
+    let (header, rows): (_, Vec<Row<'_>>) =
+        (header.and_then(|at| table.row(at)), table.rows().skip(first).collect());
+    let all = judge::Column::all(header, &rows);
+    let names =
+        Candidates::among(all.iter(), &people::NAME).preferring(|one| one.holds(|cell| cell.contains(' ')));
+    let name = names.first().sole()?;
+    let meaning = |one: &judge::Column<'_>| match column(header.map_or("", |header| header.cell(one.at))) {
+        Column::Other if one.at == name => Column::Name,
+        Column::Other if one.holds(PHONE.fits) && !one.speaks_against(&PHONE) => {
+            Column::Phone(PhoneLabel::Work)
+        }
+        Column::Other if one.holds(cells::is_email) => Column::Email,
+        named => named,
+    };
+    let columns: Vec<Column> = all.iter().map(meaning).collect();
+    columns.iter().any(|one| matches!(one, Column::Phone(_))).then_some((first, columns))
+}
+
 /// The entries of a table, and notes on the sheets that were not read.
 pub(super) fn read(bytes: &[u8]) -> Result<(Vec<Entry>, Vec<Message>), Message> {
     let fit = |table: &Table| {
@@ -95,9 +121,15 @@ pub(super) fn read(bytes: &[u8]) -> Result<(Vec<Entry>, Vec<Message>), Message> 
     let table = Reader::read(bytes, &Mapping::default(), Limits::of_tenant(bytes.len()), &fit)?;
     let missing = "the file is no vCard file, and has no header row with a name and a phone number; \
         start it with a row such as Name,Company,Phone,Mobile";
-    let (at, columns) = header(&table).ok_or(missing)?;
-    let entries = table.rows().skip(at + 1).map(|row| entry(&columns, row)).collect();
-    Ok((entries, table.notes))
+    let named = header(&table).map(|(at, columns)| (at + 1, columns));
+    let is_judged = named.is_none();
+    let (first, columns) = named.or_else(|| judged(&table)).ok_or(missing)?;
+    let entries = table.rows().skip(first).map(|row| entry(&columns, row)).collect();
+    let numbers =
+        (1..).zip(&columns).filter(|(_, column)| **column != Column::Other).map(|(number, _)| number);
+    let numbers: Vec<String> = numbers.map(|number: usize| number.to_string()).collect();
+    let note = is_judged.then(|| judge::note(&numbers));
+    Ok((entries, table.notes.into_iter().chain(note).collect()))
 }
 
 fn entry(columns: &[Column], row: Row<'_>) -> Entry {

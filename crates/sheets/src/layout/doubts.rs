@@ -4,7 +4,8 @@
 use tandem_state::{Message, message};
 
 use super::{Layout, Role, SKIP};
-use crate::errors::{ImportError, LISTED_MAX, excerpt, in_cell};
+use crate::cells;
+use crate::errors::{Examples, ImportError, LISTED_MAX, excerpt, in_cell};
 use crate::table::Row;
 use crate::{Answer, advise};
 
@@ -21,7 +22,7 @@ pub(crate) struct Doubt<'a> {
     pub(crate) row: Row<'a>,
     /// Continues "could change".
     pub(crate) subject: &'static str,
-    /// The field that would read the column, [`SKIP`] or [`UNIT`].
+    /// The fields that could read the column, which spaces separate, or else [`SKIP`] or [`UNIT`].
     pub(crate) field: &'static str,
 }
 
@@ -40,6 +41,7 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
                 unread_column(label, at_line = line, value = cell),
                 "the column {label:?} is not read but could change {subject} (line {line}: {cell:?})"
             );
+            let ignore = || Answer::text("ignore", &label);
             let question = match field {
                 SKIP => advise!(
                     question,
@@ -52,9 +54,17 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
                     Answer::open("minutes", "COLUMN"),
                     Answer::open("seconds", "COLUMN")
                 ),
+                _ if field.is_empty() || field.contains(' ') => {
+                    let offer = |question, name| advise!(question, ", or use {}", Answer::text(name, &label));
+                    return Some(
+                        field
+                            .split_whitespace()
+                            .fold(advise!(question, "; skip it with {}", ignore()), offer),
+                    );
+                }
                 _ => advise!(question, "; map it with {}", Answer::text(field, &label)),
             };
-            Some(advise!(question, ", or skip it with {}", Answer::text("ignore", &label)))
+            Some(advise!(question, ", or skip it with {}", ignore()))
         });
         questions.take(LISTED_MAX)
     }
@@ -75,7 +85,8 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
                 message!(error_cell, "is a spreadsheet's error; correct the cell"),
             ))
         });
-        let all: Vec<Message> = errors.chain(self.questions(doubt)).collect();
+        let all: Vec<Message> =
+            self.open.iter().cloned().chain(errors).chain(self.questions(doubt)).collect();
         if all.is_empty() { Ok(()) } else { Err(ImportError(all)) }
     }
 
@@ -95,11 +106,40 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         words.any(|word| is_among(list, word))
     }
 
-    /// Gives a field to the only unknown column that passes the test.
-    pub(crate) fn infer(&mut self, field: F, test: impl Fn(&Self, usize) -> bool) {
-        let found: Vec<usize> = self.unknown().filter(|column| test(self, *column)).collect();
-        if let ([only], false) = (found.as_slice(), self.has(field)) {
-            self.assign(*only, Role::Read(field));
+    /// Whether a CSV row has values beyond the header's last column.
+    pub(crate) fn is_long(&self, row: Row<'_>) -> bool {
+        self.header.and_then(Row::fields).is_some_and(|fields| row.width() > fields)
+    }
+
+    /// Questions the rows that are longer than the header, because a stray separator shifts their cells. A number or an
+    /// address in the last column that is read shows that the surplus comes after it.
+    pub(crate) fn check_lengths(&mut self) {
+        let last = self.roles.iter().rposition(|role| matches!(role, Role::Read(_))).unwrap_or(0);
+        let is_belied = |at: usize| {
+            let named = self.schema.recognize(self.header_of(at));
+            named.is_some_and(|(field, _)| self.has_only(at, |cell| !(self.schema.fits)(field, cell)))
+        };
+        let is_shifted = self.unknown().any(is_belied);
+        let is_anchor = |cell: &str| cells::is_email(cell) || cells::is_amount(cell) || cells::is_phone(cell);
+        let (mut lines, mut is_harmless) = (Examples::default(), !is_shifted);
+        let mut long = self.rows.iter().filter(|row| self.is_long(**row)).peekable();
+        let Some(&&first) = long.peek() else { return };
+        for row in long {
+            lines.add(|| row.line().to_string());
+            is_harmless &= is_anchor(row.cell(last)) || cells::is_time(row.cell(last));
+        }
+        let (count, lines) = (first.width(), lines.to_param());
+        let doubt =
+            message!(long_rows(lines), "the row has more cells than the header, so they may be shifted");
+        let doubt = in_cell(first.line(), "", "", doubt);
+        if is_harmless || self.mapping.is_given() {
+            self.notes.push(doubt);
+        } else {
+            self.open.push(advise!(
+                doubt,
+                "; correct the row or the header, or skip the surplus with {}",
+                Answer::word("ignore", &count.to_string())
+            ));
         }
     }
 }

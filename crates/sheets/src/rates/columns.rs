@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use tandem_state::{Message, message};
 
-use super::{amount, currency, prefix, prices};
-use crate::errors::in_cell;
-use crate::errors::{Examples, excerpt};
+use super::{amount, currency, judged, prefix, prices, status};
+use crate::cells;
+use crate::errors::{Examples, ImportError, excerpt, in_cell};
 use crate::layout::{Layout, Role, Schema};
 use crate::table::Row;
 use crate::{Answer, advise};
@@ -148,6 +148,7 @@ pub(super) const SCHEMA: Schema<Field> = Schema {
     options: &[
         "unit",
         "dates",
+        "country",
         "callers",
         "group",
         "thousands",
@@ -158,6 +159,13 @@ pub(super) const SCHEMA: Schema<Field> = Schema {
     ],
     normalize,
     is_data: |cell| amount::is_number(cell) || prefix::is_prefix(cell),
+    // `Code` and `Country code` also head ISO codes, and `Tariff` names.
+    fits: |field, cell| match field {
+        Field::Prefix | Field::Country => cells::has_digit(cell),
+        Field::PerMinute => !cells::is_name(cell) || status::is_no_price(cell),
+        _ => true,
+    },
+    first_wins: &[],
 };
 
 /// The lower-case words of a text.
@@ -172,27 +180,21 @@ fn normalize(header: &str) -> String {
     if plain == "min" && currency::named_in(header).next().is_some() { "permin".to_owned() } else { plain }
 }
 
-/// Completes the roles of the columns, and checks that a prefix and a price can be read.
-pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), Message> {
+/// Gives the columns their roles, and checks that a prefix and a price can be read.
+pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), ImportError> {
+    prices::assign(sheet);
+    sheet.recognize_headers();
     leave_out_totals(sheet);
-    if sheet.header.is_none() {
-        sheet.infer(Field::Prefix, |sheet, column| sheet.values(column).any(prefix::is_prefix));
-        sheet.infer(Field::PerMinute, |sheet, column| sheet.values(column).any(amount::is_fraction));
-    }
-    if !SCHEMA.keys.iter().any(|key| sheet.has(*key)) {
-        return Err(sheet.missing("prefix"));
-    }
-    if prices::first_column(sheet).is_none() {
-        return Err(sheet.missing("per_minute"));
-    }
+    judged::assign(sheet);
+    sheet.require(&[SCHEMA.keys, &prices::PER_MINUTE])?;
     if sheet.rows.is_empty() {
-        return Err(message!(no_rows, "the file has no rows"));
+        return Err(message!(no_rows, "the file has no rows").into());
     }
     if sheet.mapping.get("per_minute").is_some() && sheet.mapping.get("new_rate").is_none() {
         reassign(sheet, Field::NewRate, Role::Skipped);
     }
     settle_prefix(sheet)?;
-    check_minimum(sheet)
+    Ok(check_minimum(sheet)?)
 }
 
 /// The sum of a column of prefixes looks like a prefix.
@@ -233,6 +235,7 @@ pub(super) fn assign_name(sheet: &mut Sheet<'_>) {
     if let Some(column) = found {
         sheet.assign(column, Role::Read(Field::Name));
     }
+    judged::assign_name(sheet);
 }
 
 fn reassign(sheet: &mut Sheet<'_>, field: Field, role: Role<Field>) {

@@ -87,6 +87,12 @@ pub(crate) fn named_in(text: &str) -> impl Iterator<Item = &str> {
     tokens(text).filter(|token| meanings(token).is_some())
 }
 
+/// The one currency that a text can mean, or else the expected one if the text can mean that.
+pub(crate) fn only_one_in<'a>(text: &str, expected: &'a str) -> Option<&'a str> {
+    let codes = meanings(named_in(text).next()?)?;
+    codes.split(' ').find(|code| *code == expected || *code == codes)
+}
+
 fn hundredths_in(text: &str) -> Option<(&'static str, &'static str)> {
     tokens(text).find_map(|token| HUNDREDTHS.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(token)))
 }
@@ -139,6 +145,8 @@ fn header_fault(header: &str, currency: &str, has_unit: bool) -> Option<Message>
         return Some(other_currency(name, currency));
     }
     match hundredths_in(header)? {
+        // Outside Britain, that is a price per minute.
+        ("ppm", code) if code != currency => None,
         (name, code) if !code.is_empty() && code != currency => Some(other_currency(name, currency)),
         (name, _) => (!has_unit).then(|| unit_fault(name, currency)),
     }

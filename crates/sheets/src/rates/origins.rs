@@ -7,6 +7,7 @@ use tandem_state::billing::rates::ORIGINS_MAX;
 
 use super::columns::words;
 use super::prefix;
+use crate::cells::plans::country_code;
 use crate::errors::excerpt;
 use crate::mapping::Mapping;
 
@@ -60,9 +61,7 @@ impl<'a> OriginReader<'a> {
         let groups = &self.groups;
         let fixed = || groups.get(&plain(cell)).cloned().or_else(|| prefixes(cell));
         self.cells.entry(cell).or_insert_with(fixed).clone().or_else(|| {
-            self.local
-                .contains(&plain(cell))
-                .then(|| [format!("+{}", prefix::country_code(destination))].into())
+            self.local.contains(&plain(cell)).then(|| [format!("+{}", country_code(destination))].into())
         })
     }
 }

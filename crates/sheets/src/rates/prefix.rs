@@ -1,5 +1,7 @@
 //! Prefixes as sheets write them: `0044 20`, `(+44) 20`, `1-876`, lists and ranges. Results are E.164 digits.
 
+use crate::cells::plans::country_code;
+
 const NOT_A_PREFIX: &str = "is not a prefix such as 4420";
 const SEVERAL: &str =
     "may be several prefixes; separate whole prefixes with a comma and a space, or join the digits";
@@ -11,8 +13,6 @@ const TOO_MANY: &str = "has more than 100000 prefixes";
 const DIGITS_MAX: usize = 15;
 /// Country codes after which a leading zero is part of the number.
 const ZERO_IS_DIALLED: [&str; 7] = ["39", "378", "379", "225", "229", "241", "242"];
-/// The first two digits of three-digit country codes.
-const LONG_COUNTRY_CODES: &str = "21 22 23 24 25 26 29 35 37 38 42 50 59 67 68 69 80 85 87 88 96 97 99";
 
 type Parsed<T> = Result<T, &'static str>;
 
@@ -90,16 +90,6 @@ fn range_ends(item: &str) -> Parsed<Option<(String, String)>> {
         return Ok(None);
     }
     if country_code(&low) == country_code(&high) { Ok(Some((low, high))) } else { Err(NOT_A_RANGE) }
-}
-
-/// The calling code with which a prefix begins.
-pub(super) fn country_code(digits: &str) -> &str {
-    let length = match digits.get(..2).unwrap_or(digits) {
-        start if start.starts_with(['1', '7']) => 1,
-        start if LONG_COUNTRY_CODES.contains(start) => 3,
-        _ => 2,
-    };
-    digits.get(..length).unwrap_or(digits)
 }
 
 fn expand(low: &str, high: &str, into: &mut Vec<String>) -> Parsed<()> {

@@ -17,9 +17,18 @@ const CONDITIONAL: [Field; 4] = [Field::Interstate, Field::Intrastate, Field::In
 const PRICE_WORDS: &str = "rate rates price prices cost per min minute from origin origination originated originating \
     caller callers cli a number jurisdiction state in the";
 
-/// The first column that holds a price per minute.
+/// The fields that hold a price per minute.
+pub(super) const PER_MINUTE: [Field; 6] = [
+    Field::PerMinute,
+    Field::NewRate,
+    Field::Interstate,
+    Field::Intrastate,
+    Field::Indeterminate,
+    Field::Eea,
+];
+
 pub(super) fn first_column(sheet: &Sheet<'_>) -> Option<usize> {
-    [Field::PerMinute, Field::NewRate].into_iter().chain(CONDITIONAL).find_map(|field| sheet.column(field))
+    PER_MINUTE.into_iter().find_map(|field| sheet.column(field))
 }
 
 /// The field that a header such as `Rate (intra)` or `Non-EEA price` stands for.

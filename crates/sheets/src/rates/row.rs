@@ -9,6 +9,7 @@ use tandem_state::{ClusterTime, Message, NumberClass, message};
 
 use super::columns::{Field, MONEY_FIELDS, Sheet};
 use super::origins::{OriginReader, Origins};
+use super::plausible::National;
 use super::versions::{Entry, FOREVER, Origin};
 use super::{Target, amount, currency, prefix, prices, status};
 use crate::cells::date::{self, Bound, Order};
@@ -40,10 +41,10 @@ fn fault<E: Into<Message>>(field: Field) -> impl Fn(E) -> Fault {
 
 pub(super) fn read_all<'a>(
     sheet: &'a Sheet<'a>,
-    target: Target<'a>,
+    (target, country): (Target<'a>, Option<National<'a>>),
     notes: &mut RowNotes,
 ) -> Result<(Vec<Entry<'a>>, RowErrors), Message> {
-    let mut reader = RowReader::new(sheet, target, notes)?;
+    let mut reader = RowReader { country, ..RowReader::new(sheet, target, notes)? };
     let (mut entries, mut errors) = (Vec::with_capacity(sheet.rows.len()), RowErrors::default());
     for &row in &sheet.rows {
         if let Some((column, cause)) = shape_fault(sheet, row) {
@@ -78,6 +79,8 @@ struct RowReader<'a, 'b> {
     order: Option<Order>,
     /// The digits with which the callers' numbers start, if the mapping gives them.
     callers: Option<String>,
+    /// `None` unless the prefixes are national.
+    country: Option<National<'a>>,
     origins: OriginReader<'a>,
     now: ClusterTime,
     notes: &'b mut RowNotes,
@@ -104,7 +107,16 @@ impl<'a, 'b> RowReader<'a, 'b> {
         let callers = sheet.mapping.get("callers").map(prefix::single).transpose();
         let callers = callers.map_err(|_| "callers must be a prefix such as 44")?;
         let origins = OriginReader::new(sheet.mapping)?;
-        Ok(RowReader { sheet, format, order: date_order(sheet)?, callers, origins, now: target.since, notes })
+        Ok(RowReader {
+            sheet,
+            format,
+            order: date_order(sheet)?,
+            callers,
+            country: None,
+            origins,
+            now: target.since,
+            notes,
+        })
     }
 
     fn read(&mut self, row: Row<'a>, entries: &mut Vec<Entry<'a>>) -> Parsed<()> {
@@ -202,7 +214,10 @@ impl<'a, 'b> RowReader<'a, 'b> {
             ]),
             "" if self.sheet.has(Field::Country) => self.joined_prefixes(row),
             "" => Err(Fault(Field::Prefix, "is empty".into())),
-            whole => prefix::list(whole).map_err(fault(Field::Prefix)),
+            whole => match self.country.filter(|_| !National::is_international(whole)) {
+                Some(national) => national.prefixes(whole).map_err(fault(Field::Prefix)),
+                None => prefix::list(whole).map_err(fault(Field::Prefix)),
+            },
         }
     }
 

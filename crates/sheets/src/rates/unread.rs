@@ -3,7 +3,7 @@
 use tandem_state::Message;
 
 use super::columns::{Field, Sheet, words};
-use super::{amount, currency, prefix, status};
+use super::{amount, currency, judged, prefix, status};
 use crate::cells::date::{self, Bound, Order};
 use crate::layout::{Doubt, is_among};
 use crate::table::Row;
@@ -34,7 +34,7 @@ pub(super) fn check(sheet: &Sheet<'_>, own_currency: &str) -> impl Iterator<Item
     sheet.questions(move |column| {
         let row =
             first_relevant_row(sheet, column).or_else(|| first_with_terms(sheet, column, own_currency))?;
-        Some(Doubt { row, subject: "a price", field: "FIELD" })
+        Some(Doubt { row, subject: "a price", field: judged::fields_for(sheet, column) })
     })
 }
 
@@ -78,7 +78,17 @@ fn first_relevant_row<'a>(sheet: &Sheet<'a>, column: usize) -> Option<Row<'a>> {
         }
     };
     let row = sheet.rows.iter().find(is_relevant).copied();
+    let is_flag = !is_descriptive && !is_enabling && !is_classifying && is_rare_flag(sheet, column);
+    let row = row.or_else(|| {
+        sheet.first_with(column, |cell| cell == "1").filter(|_| is_flag && !sheet.mapping.is_given())
+    });
     row.or_else(|| sheet.rows.first().copied().filter(|_| !is_descriptive && holds_increments(sheet, column)))
+}
+
+/// Whether a column marks a minority of the rows with a 1, and the others with a 0.
+fn is_rare_flag(sheet: &Sheet<'_>, column: usize) -> bool {
+    let marked = sheet.values(column).filter(|cell| *cell == "1").count();
+    sheet.has_only(column, |cell| ["0", "1"].contains(&cell)) && 2 * marked < sheet.values(column).count()
 }
 
 /// Whether a cell is zero or says "no".

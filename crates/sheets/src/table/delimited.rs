@@ -5,9 +5,10 @@ use std::io::Read as _;
 
 use csv::{ReaderBuilder, StringRecord};
 
-use tandem_state::Message;
+use tandem_state::{Message, message};
 
 use super::{Limits, SAMPLE_ROWS, Table};
+use crate::errors::Examples;
 
 /// The usual separators. The last one wins a tie, because a comma may also be a decimal mark.
 const SEPARATORS: [u8; 4] = *b",|;\t";
@@ -44,9 +45,10 @@ fn detect_separator(text: &str, fit: &dyn Fn(&Table) -> usize, limits: Limits) -
     };
     let best = |separators: [u8; 4]| separators.map(scored).into_iter().max_by_key(|(score, _)| *score);
     match best(SEPARATORS) {
-        Some(((0, ..), usual)) => {
-            best(RARE_SEPARATORS).filter(|((fit, ..), _)| *fit > 1).map_or(usual, |(_, rare)| rare)
-        }
+        // The words of a header such as `Dst Code,Dst Code Name,Rate` can be known ones.
+        Some(((0, (regular, _), _), usual)) => best(RARE_SEPARATORS)
+            .filter(|((fit, (rows, _), _), _)| *fit > 1 && *rows > regular)
+            .map_or(usual, |(_, rare)| rare),
         usual => usual.map_or(b',', |(_, separator)| separator),
     }
 }
@@ -74,6 +76,8 @@ fn parse_into(table: &mut Table, text: &str, separator: u8, rows_max: usize) -> 
         .flexible(true)
         .from_reader(text.as_bytes().take(record_max));
     let (mut record, mut start, mut line) = (StringRecord::new(), 0, 1);
+    // The number of fields in the last record that needed no repair.
+    let (mut usual, mut repaired) = (0, Examples::default());
     let line_end = if text.contains('\n') { '\n' } else { '\r' };
     while table.rows.len() < rows_max
         && reader.read_record(&mut record).map_err(|error| format!("invalid CSV: {error}"))?
@@ -96,11 +100,56 @@ fn parse_into(table: &mut Table, text: &str, separator: u8, rows_max: usize) -> 
             )
             .into());
         }
+        if let Some(inner) = unwrapped(source, &record, (separator, usual)) {
+            record = inner;
+        }
+        match rejoined(&record, usual).filter(|_| separator == b',') {
+            Some(whole) => {
+                repaired.add(|| first_line.to_string());
+                record = whole;
+            }
+            None => usual = record.len(),
+        }
         record.iter().enumerate().try_for_each(|(column, cell)| table.push_cell(column, cell))?;
         table.finish_row(first_line, Some(record.len()))?;
         (start, line) = (end, line + raw.matches(line_end).count());
     }
+    table.notes.extend(
+        repaired.after(message!(commas_kept, "a comma before a space is read as text in these lines")),
+    );
     Ok(())
+}
+
+/// The fields of a line that a spreadsheet has saved as one quoted cell, because it expected another separator.
+fn unwrapped(source: &str, record: &StringRecord, (separator, usual): (u8, usize)) -> Option<StringRecord> {
+    let line = record.get(0).filter(|_| record.len() == 1 && source.starts_with('"'))?;
+    let mut reader =
+        ReaderBuilder::new().delimiter(separator).has_headers(false).from_reader(line.as_bytes());
+    let inner =
+        reader.records().next()?.ok().filter(|_| SEPARATORS.contains(&separator) && !line.contains('\n'))?;
+    // A title can have commas too.
+    let is_row =
+        if usual > 1 { inner.len() == usual } else { !inner.iter().any(|field| field.starts_with(' ')) };
+    (is_row && inner.len() > 2).then_some(inner)
+}
+
+/// Repairs a record that has too many fields because of unquoted text such as `Lee, Ann`.
+fn rejoined(record: &StringRecord, usual: usize) -> Option<StringRecord> {
+    if record.len() <= usual || usual < 2 || !crate::cells::has_digit(record.as_slice()) {
+        return None;
+    }
+    let mut fields: Vec<String> = Vec::new();
+    for field in record {
+        let is_prose = |text: &str| text.contains(char::is_alphabetic);
+        match fields.last_mut() {
+            Some(last) if field.starts_with(' ') && is_prose(last) && is_prose(field) => {
+                *last += &format!(",{field}")
+            }
+            _ if field.starts_with(' ') && !field.trim().is_empty() => return None,
+            _ => fields.push(field.to_owned()),
+        }
+    }
+    (fields.len() == usual).then(|| fields.into())
 }
 
 /// Whether a record of several lines results from a stray quote rather than from a line break in a cell.

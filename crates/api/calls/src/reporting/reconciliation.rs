@@ -18,7 +18,9 @@ use tandem_api_core::time::rfc3339;
 use tandem_api_core::views::{CallDifferenceView, ImportColumnView, ReconciledSumsView, ReconciliationView};
 use tandem_api_core::workers::abandonable;
 use tandem_cluster::archive::ArchiveError;
-use tandem_sheets::carrier_cdrs::{self, Basis, Bill, CallKey, MARGIN_MS, Number, OwnCall, Rules, Sums};
+use tandem_sheets::carrier_cdrs::{
+    self, Basis, Bill, CallKey, Context, MARGIN_MS, Number, OwnCall, Rules, Sums,
+};
 use tandem_sheets::{Answer, advise};
 use tandem_state::billing::InboundUsage;
 use tandem_state::config::{RateDeck, Trunk};
@@ -48,7 +50,8 @@ enum Covered {
 #[into_params(parameter_in = Query)]
 pub(crate) struct ReconcileOptions {
     /// Comma-separated mappings of a field to a column's header or number, such as `to=B number,price=7`. The fields
-    /// are `to`, `start`, `date`, `seconds`, `minutes`, `milliseconds`, `price`, `currency`, `status` and `call_id`.
+    /// are `to`, `start`, `date`, `end`, `zone`, `seconds`, `minutes`, `milliseconds`, `price`, `currency`, `status`,
+    /// `direction` and `call_id`.
     #[serde(default)]
     map: String,
     /// Remember `map` for the trunk's later files, or with an empty one forget it.
@@ -105,6 +108,7 @@ struct Job {
     trunk: String,
     covered: Covered,
     currency: String,
+    country: String,
     chosen: ChosenMapping,
     zone: TimeZone,
     since: Option<ClusterTime>,
@@ -138,6 +142,7 @@ impl Job {
         Ok(Job {
             currency: deck.map(|deck| deck.currency.clone()).unwrap_or_default(),
             chosen: ChosenMapping::of(view, source, &options.map, options.save_map)?,
+            country: trunk.country.clone(),
             trunk: name,
             covered,
             zone: time_zone(options.timezone.as_deref())?,
@@ -156,7 +161,10 @@ impl Job {
         file: Vec<u8>,
         is_abandoned: &dyn Fn() -> bool,
     ) -> Result<ReconciliationView, Problem> {
-        let bill = carrier_cdrs::read(file, &self.chosen.mapping, &self.currency, &self.zone, is_abandoned);
+        let is_inbound = (self.covered != Covered::Both).then_some(self.covered == Covered::Inbound);
+        let context =
+            Context { currency: &self.currency, zone: &self.zone, country: &self.country, is_inbound };
+        let bill = carrier_cdrs::read(file, &self.chosen.mapping, context, is_abandoned);
         let Bill { mut calls, has_prices, mut report } = bill.map_err(|error| self.chosen.explain(error))?;
         report.notes.extend(self.chosen.note.clone());
         let times = || calls.iter().map(|call| call.time);
@@ -193,7 +201,7 @@ impl Job {
             total: sums_view((String::new(), result.total)),
             destinations: destinations.into_iter().map(sums_view).collect(),
             difference_count: result.differences.len(),
-            differences: listed.map(|one| CallDifferenceView::of(one, basis, has_prices)).collect(),
+            differences: listed.map(|one| CallDifferenceView::of(one, basis)).collect(),
             columns: report.columns.into_iter().map(ImportColumnView::of).collect(),
             notes: Message::texts(&report.notes),
             note_messages: report.notes,

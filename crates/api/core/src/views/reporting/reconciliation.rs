@@ -90,7 +90,7 @@ pub struct CallDifferenceView {
     pub carrier_s: Option<u32>,
     /// Tandem's seconds. The seconds in Tandem's CDR. Example: `60`.
     pub tandem_s: Option<u32>,
-    /// Carrier's price. The price in the file. Example: `"0.026"`.
+    /// Carrier's price. The price in the file, or `null` if the row has none. Example: `"0.026"`.
     pub carrier_price: Option<String>,
     /// Tandem's cost. The carrier cost in Tandem's CDR. Example: `"0.012"`.
     pub tandem_cost: Option<String>,
@@ -119,7 +119,7 @@ impl ReconciledSumsView {
 }
 
 impl CallDifferenceView {
-    pub fn of(difference: &Difference<'_>, basis: Basis, has_prices: bool) -> CallDifferenceView {
+    pub fn of(difference: &Difference<'_>, basis: Basis) -> CallDifferenceView {
         let Difference { kind, billed, own, excess } = *difference;
         let kind = match kind {
             Kind::OnlyCarrier => "only_carrier",
@@ -137,7 +137,7 @@ impl CallDifferenceView {
             cdr: own.map(|call| format!("{}-{}", call.call, call.attempt)),
             carrier_s: billed.map(|call| call.seconds),
             tandem_s: own.map(|call| basis.seconds(call)),
-            carrier_price: billed.filter(|_| has_prices).map(|call| call.price.to_string()),
+            carrier_price: billed.and_then(|call| call.price).map(|price| price.to_string()),
             tandem_cost: own.and_then(|call| call.cost).map(|cost| cost.to_string()),
             difference: excess.map(|excess| excess.to_string()),
         }
