@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use tandem_state::bounds::truncate;
 use tandem_state::names::fold;
 use tandem_state::{Message, message};
 
@@ -12,11 +13,14 @@ use crate::cells;
 use crate::errors::excerpt;
 use crate::table::{Row, SAMPLE_ROWS};
 
+/// The most bytes of a cell that are judged.
+const JUDGED_BYTES_MAX: usize = 200;
+
 /// Tells whether a cell has a kind of value.
 pub(crate) type Test = fn(&str) -> bool;
 
-/// What shows that a column holds a field. Spaces separate the stems of words. A stem matches the start or the end of a
-/// word, or the whole word if it has up to three letters.
+/// What shows that a column holds a field. Spaces separate the stems of words. A stem of up to three letters must be a
+/// whole word, one of four a word's start or end, and a longer one any part. `end*` is a start, and `rate.` a word.
 #[derive(Clone, Copy)]
 pub(crate) struct Clue {
     pub(crate) fits: Test,
@@ -53,7 +57,10 @@ impl<'a> Column<'a> {
             Column {
                 at,
                 words: words_of(header.map_or("", |header| excerpt(header.cell(at)))),
-                cells: values(usize::MAX).take(SAMPLE_ROWS).collect(),
+                cells: values(usize::MAX)
+                    .take(SAMPLE_ROWS)
+                    .map(|cell| truncate(cell, JUDGED_BYTES_MAX))
+                    .collect(),
                 is_dense: 2 * values(SAMPLE_ROWS).count() >= rows.len().min(SAMPLE_ROWS),
             }
         };
@@ -73,8 +80,11 @@ impl<'a> Column<'a> {
     /// Whether the header has a word with one of these stems.
     pub(crate) fn says(&self, stems: &str) -> bool {
         let matches = |word: &str, stem: &str| match stem.chars().count() {
+            _ if stem.ends_with('*') => word.starts_with(stem.trim_end_matches('*')),
+            _ if stem.ends_with('.') => word == stem.trim_end_matches('.'),
             ..=3 => word == stem,
-            _ => word.starts_with(stem) || word.ends_with(stem),
+            4 => word.starts_with(stem) || word.ends_with(stem),
+            _ => word.contains(stem),
         };
         stems.split_whitespace().any(|stem| self.words.iter().any(|word| matches(word, stem)))
     }
@@ -144,6 +154,12 @@ impl<'a> Candidates<'a> {
     /// Like [`Candidates::only`], unless no column passes.
     pub(crate) fn preferring(self, test: impl Fn(&Column<'a>) -> bool) -> Self {
         if self.columns.iter().any(&test) { self.only(test) } else { self }
+    }
+
+    /// Drops the columns that have far fewer different values than another.
+    pub(crate) fn varied(self) -> Self {
+        let most = self.columns.iter().map(Column::distinct).max().unwrap_or(0);
+        self.only(|column| 3 * column.distinct() > most)
     }
 
     /// For a field that cells alone cannot show: keeps the columns whose headers speak for it, or that pass the test.

@@ -102,6 +102,8 @@ fn read_rows(
     let mut versions = versions::build(&entries, target, &mut notes)?.into_iter();
     let first = versions.next().ok_or_else(|| "no row has a price that applies now or later".to_owned())?;
     let mut report = layout.report();
-    report.notes.extend(terms.notes.into_iter().chain(cents).chain(notes.texts()));
+    report
+        .notes
+        .extend(terms.notes.into_iter().chain(cents).chain(unread::flags(&layout)).chain(notes.texts()));
     Ok(RateSheet { first, later: versions.collect(), report })
 }

@@ -141,7 +141,8 @@ fn an_unsigned_debit_never_becomes_a_receipt() {
         ),
         (&with("Type", ["Transfer", "Card"]), "an amount's sign", "incoming=Transfer,outgoing=Card"),
         (&with("Dr/Cr", ["CR", "XX"]), "--map outgoing=\"XX\"", "outgoing=XX"),
-        (&with("Dr/Cr", ["CR", ""]), "is empty", "outgoing=\"\""),
+        (&with("Dr/Cr", ["CR", ""]), "", ""),
+        (&(with("Dr/Cr", ["CR", ""]) + "2027-01-16,Fee,1.00,DR\n"), "is empty", "outgoing=\"\""),
         (&with("Balance", ["128.45", "119.45"]), "contradicts the sign", "skip=Memo:Rent"),
     ]);
 }

@@ -151,6 +151,12 @@ fn a_running_balance_gives_the_balances_of_a_table_in_either_order() {
 }
 
 #[test]
+fn a_balance_can_be_the_one_before_its_row() {
+    let file = "Date,Xa,Amount\n2027-01-14,100.00,5.00\n2027-01-15,105.00,-7.00\n2027-01-16,98.00,1.00\n";
+    assert_eq!(periods(&read(file).unwrap()), ["|EUR|2027-01-14 100.00|-1.00|2027-01-16 99.00"]);
+}
+
+#[test]
 fn an_iban_that_each_row_has_is_the_accounts() {
     let rows = "DE02120300000000202051,2027-01-14,5.00\n".repeat(3);
     assert_eq!(
@@ -164,6 +170,11 @@ fn a_debit_that_cannot_be_read_is_counted_and_noted() {
     let statement = read("Date,Memo,Amount\n2027-01-14,R-17,5.00\n2027-01-32,Rent,-4.00\n").unwrap();
     assert_eq!((statement.debits, statement.unread_debits, statement.outgoing.len()), (1, 1, 0));
     assert!(statement.report.notes.iter().any(|note| note.code == "unread_debits"));
+    let notes = read("Date,Memo,Amount\n02/03/2027,Rent,-4.00\n").unwrap().report.notes;
+    assert!(
+        notes.iter().any(|note| note.contains("line 2") && note.contains("--map date_order=")),
+        "{notes:?}"
+    );
 }
 
 #[test]

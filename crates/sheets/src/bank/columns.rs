@@ -197,6 +197,10 @@ pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), ImportError> {
             |column: &Column<'_>| sheet.column(Field::Amount).is_some_and(|at| at + 1 == column.at);
         sheet.take(Field::Currency, &sheet.candidates(&CURRENCY).preferring(follows_amount));
     }
+    let is_code = |cell: &str| super::is_currency(cell) && !cell.contains(char::is_lowercase);
+    let codes =
+        Clue { fits: is_code, hints: "currenc ccy valut valiut walut wahrung devis moned moeda", ..CURRENCY };
+    sheet.take(Field::Currency, &sheet.candidates(&codes).named().only(|_| !has_currency_in_header(sheet)));
     sheet.take_first(Field::Status, |sheet, column| {
         sheet.has_only(column.at, |cell| STATUSES.known(cell).is_some())
             && sheet.first_with(column.at, |cell| STATUSES.known(cell) == Some(false)).is_some()

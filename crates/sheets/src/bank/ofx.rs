@@ -47,9 +47,11 @@ fn tags(mut rest: &str) -> impl Iterator<Item = (&str, &str)> {
     std::iter::from_fn(move || {
         let tag = rest.split_once('<')?.1;
         let (name, after) = tag.split_once(if tag.starts_with("!--") { "-->" } else { ">" })?;
-        let literal = after.trim_start().strip_prefix("<![CDATA[").and_then(|data| data.split_once("]]>"));
         let text;
-        (text, rest) = literal.or_else(|| after.split_at_checked(after.find('<').unwrap_or(after.len())))?;
+        (text, rest) = match after.trim_start().strip_prefix("<![CDATA[") {
+            Some(data) => data.split_once("]]>")?,
+            None => after.split_at_checked(after.find('<').unwrap_or(after.len()))?,
+        };
         Some((name.trim(), text.trim()))
     })
 }

@@ -10,29 +10,24 @@ use super::collector::{Collector, Way};
 use super::columns::{self, Field, SCHEMA, STATUSES, Sheet};
 use super::format::Format;
 use super::running::{self, Step};
-use super::{Incoming, Statement, texts};
+use super::texts::{self, Texts};
+use super::{Balance, Incoming, Statement};
 use crate::cells::amount::DIRECTIONS;
-use crate::cells::iban_in;
-use crate::errors::{ImportError, RowErrors};
+use crate::cells::{self, iban_in};
+use crate::errors::{ImportError, RowErrors, excerpt, in_cell};
 use crate::judge::Column;
 use crate::layout::is_among;
 use crate::mapping::Mapping;
-use crate::report::{Report, RowNotes};
-use crate::table::{Limits, Row};
+use crate::report::RowNotes;
+use crate::table::{Limits, Row, SAMPLE_ROWS};
 use crate::{Answer, advise};
 
 /// The starts of the texts of rows that state a balance.
-const BALANCES: [&str; 9] = [
-    "opening balance",
-    "closing balance",
-    "beginning balance",
-    "ending balance",
-    "balance brought",
-    "balance carried",
-    "anfangssaldo",
-    "endsaldo",
-    "kontostand",
-];
+const BALANCES: &str = "opening balance,closing balance,beginning balance,ending balance,balance brought,\
+    balance carried,anfangssaldo,endsaldo,kontostand,beginsaldo,eindsaldo,saldo anterior,saldo inicial,saldo iniziale,\
+    saldo final,ancien solde,nouveau solde,likutis,algsaldo,lõppsaldo,sākuma atlikums,beigu atlikums";
+const LACKS_AN_AMOUNT: &str = "rows without an amount are left out";
+const STATES_A_BALANCE: &str = "rows that state a balance are left out";
 /// The texts of rows that sum up others.
 const SUMS: &str = "turnover total totals subtotal summe apyvarta apgrozījums käive";
 
@@ -45,25 +40,31 @@ fn fault<E: Into<Message>>(field: Field) -> impl Fn(E) -> Fault {
 
 pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<Statement, ImportError> {
     let table = SCHEMA.read(bytes, mapping, Limits::of_tenant(bytes.len()))?;
-    SCHEMA.ask_once((&table, mapping), columns::settle, |sheet| read_rows(&sheet, currency))
+    SCHEMA.ask_once((&table, mapping), columns::settle, |sheet| read_rows(sheet, currency))
 }
 
-fn read_rows(sheet: &Sheet<'_>, currency: &str) -> Result<Statement, ImportError> {
+fn read_rows(mut sheet: Sheet<'_>, currency: &str) -> Result<Statement, ImportError> {
+    let continuations = texts::continuations(&mut sheet);
+    let sheet = &sheet;
     sheet.refuse_doubts(|column| columns::doubt(sheet, column))?;
     let (format, mapping) = (Format::of(sheet, currency)?, sheet.mapping);
     // On a card's statement, the balance is a debt.
     let checks_balance =
         !sheet.is_judged(Field::Balance) || (columns::is_unsigned(sheet) && !mapping.is_given());
-    let is_credit = |cell: &str| DIRECTIONS.read(mapping, cell) == Some(true);
-    let marks_credits =
-        sheet.column(Field::Direction).is_some_and(|column| sheet.values(column).any(is_credit));
+    let marks = [true, false].map(|is_credit| {
+        let has = |column| sheet.values(column).any(|cell| DIRECTIONS.read(mapping, cell) == Some(is_credit));
+        sheet.column(Field::Direction).is_some_and(has)
+    });
     let mut reader = RowReader {
         sheet,
         format: &format,
         pending: 0,
         unread_debits: 0,
         accounts: BTreeMap::new(),
-        marks_credits,
+        marks,
+        texts: Texts::of(sheet),
+        continuations,
+        first_unread: None,
         checks_balance,
         last: None,
     };
@@ -81,9 +82,20 @@ fn read_rows(sheet: &Sheet<'_>, currency: &str) -> Result<Statement, ImportError
         }
     }
     errors.check()?;
-    let mut report = sheet.report();
-    report.notes.extend(notes.texts().chain(format.note(sheet)));
-    let mut statement = reader.finish(report)?;
+    let is_short = |row: &&Row<'_>| {
+        row.fields() < sheet.header.and_then(Row::fields) && row.cells().any(cells::is_amount)
+    };
+    let is_empty = reader.accounts.is_empty() && reader.pending + reader.unread_debits == 0;
+    let lacks_amount = |row: &&Row<'_>| reason_to_omit(sheet, **row) == Some(LACKS_AN_AMOUNT);
+    if let Some(row) = sheet.rows.iter().filter(|_| is_empty).filter(is_short).find(lacks_amount) {
+        let cause = message!(
+            missing_column(field = "amount"),
+            "the rows are shorter than the header, and have no {field}"
+        );
+        let cause = advise!(cause, "; give its column's number with {}", Answer::open("amount", "COLUMN"));
+        return Err(in_cell(row.line(), "", "", cause).into());
+    }
+    let mut statement = reader.finish(notes)?;
     if !statement.credits.is_empty() && statement.credits.iter().all(|credit| credit.text.is_empty()) {
         let note = message!(no_texts, "no transfer has a text, so none can match an invoice");
         statement.report.notes.push(advise!(
@@ -114,19 +126,19 @@ fn reason_to_omit<'a>(sheet: &Sheet<'a>, row: Row<'a>) -> Option<&'static str> {
     let dated = if sheet.has(Field::Date) { Field::Date } else { Field::ValueDate };
     let is_balance = |cell: &str| {
         let text = cell.to_lowercase();
-        BALANCES.iter().any(|start| text.starts_with(start)) || is_among(SUMS, cell)
+        BALANCES.split(',').any(|start| text.starts_with(start)) || is_among(SUMS, cell)
     };
     // A payer can write such words as the remittance information too.
     let has_payer = !sheet.cell(row, Field::Payer).is_empty();
     if !sheet.cell(row, dated).contains(|c: char| c.is_ascii_digit()) {
         Some("rows without a booking date are left out")
     } else if !has_payer && row.cells().any(is_balance) {
-        Some("rows that state a balance are left out")
+        Some(STATES_A_BALANCE)
     } else if [Field::Amount, Field::Credit, Field::Debit]
         .iter()
         .all(|field| sheet.cell(row, *field).is_empty())
     {
-        Some("rows without an amount are left out")
+        Some(LACKS_AN_AMOUNT)
     } else {
         None
     }
@@ -137,9 +149,14 @@ struct RowReader<'a, 'b> {
     format: &'b Format,
     pending: usize,
     unread_debits: usize,
+    /// Why the first of them cannot be read.
+    first_unread: Option<Message>,
+    texts: Texts,
+    continuations: BTreeMap<usize, &'a str>,
     /// The booked rows of each account and currency.
     accounts: BTreeMap<(String, String), Vec<(Step, BankCredit)>>,
-    marks_credits: bool,
+    /// Whether any credit has a mark, and whether any debit has.
+    marks: [bool; 2],
     checks_balance: bool,
     /// The amount and the balance of the preceding row.
     last: Option<(Money, Money)>,
@@ -173,23 +190,47 @@ impl<'a> RowReader<'a, '_> {
             }
             Err(fault) if amount > Money(0) => return Err(fault),
             // No payment is booked from a debit, so its faults refuse no file.
-            Err(_) => self.unread_debits += usize::from(amount < Money(0)),
+            Err((field, cause)) if amount < Money(0) => {
+                self.unread_debits += 1;
+                self.first_unread.get_or_insert(in_cell(
+                    row.line(),
+                    &sheet.label_of(field),
+                    excerpt(sheet.cell(row, field)),
+                    cause,
+                ));
+            }
+            Err(_) => {}
         }
         Ok(())
     }
 
-    fn finish(self, report: Report) -> Result<Statement, String> {
-        let RowReader { sheet, pending, unread_debits, accounts, .. } = self;
+    fn finish(self, mut notes: RowNotes) -> Result<Statement, String> {
+        let RowReader { sheet, format, pending, unread_debits, first_unread, accounts, .. } = self;
+        let report = sheet.report();
         let mut collector = Collector::default();
         collector.result =
             Statement { pending, unread_debits, debits: unread_debits, report, ..Statement::default() };
         let is_constant =
             |column: &&Column<'_>| column.is_dense && column.cells.len() > 2 && column.distinct() == 1;
         let of_rows = || sheet.unread().filter(is_constant).find_map(|column| iban_in(column.cells.first()?));
-        let titled =
-            sheet.remarks.iter().find_map(|row| iban_in(&row.text())).or_else(of_rows).unwrap_or_default();
-        for ((account, currency), rows) in accounts {
-            let balances = running::balances(rows.iter().map(|(step, _)| *step).collect());
+        let titled = sheet
+            .remarks
+            .iter()
+            .take(SAMPLE_ROWS)
+            .find_map(|row| iban_in(&row.text()))
+            .or_else(of_rows)
+            .unwrap_or_default();
+        for ((account, currency), mut rows) in accounts {
+            let steps: Vec<Step> = rows.iter().map(|(step, _)| *step).collect();
+            let balances = if !sheet.has(Field::Balance) && running::is_framed(&steps) {
+                let frame = [rows.remove(0).0].into_iter().chain(rows.pop().map(|(step, _)| step));
+                let mut frame =
+                    frame.inspect(|step| notes.add(STATES_A_BALANCE, || format!("line {}", step.line)));
+                [frame.next(), frame.next()]
+                    .map(|step| step.map(|step| Balance::of((step.date, step.amount))))
+            } else {
+                running::balances(steps)
+            };
             for (step, one) in rows {
                 collector.result.debits += usize::from(step.amount < Money(0));
                 collector
@@ -198,6 +239,7 @@ impl<'a> RowReader<'a, '_> {
             collector
                 .end_period((if account.is_empty() { &titled } else { &account }, &currency), balances)?;
         }
+        collector.result.report.notes.extend(notes.texts().chain(format.note(sheet)).chain(first_unread));
         Ok(collector.finish())
     }
 
@@ -206,14 +248,14 @@ impl<'a> RowReader<'a, '_> {
         let date_of = |field: Field| self.format.date(cell(field)).map_err(fault(field));
         let value_date = date_of(Field::ValueDate)?;
         let date = date_of(Field::Date)?.or(value_date).ok_or("is empty").map_err(fault(Field::Date))?;
-        let text = &texts::of(self.sheet, row);
+        let more = (row.line() + 1..).map_while(|line| self.continuations.get(&line));
+        let text = &more.fold(self.texts.of_row(row), |text, more| text + " " + more);
         let (reference, payer, account) = (cell(Field::Id), cell(Field::Payer), cell(Field::Account));
         let balance = self.format.amount(cell(Field::Balance), currency).ok();
-        let step = Step {
-            date,
-            amount,
-            balance: balance.filter(|_| cell(Field::Balance).contains(char::is_numeric)),
-        };
+        let balance = balance.filter(|_| cell(Field::Balance).contains(char::is_numeric));
+        let filled =
+            (0..64).zip(row.cells()).fold(0, |all, (at, cell)| all | (u64::from(!cell.is_empty()) << at));
+        let step = Step { date, amount, balance, line: row.line(), filled };
         let amount = amount.max(amount.negated());
         Ok((
             step,
@@ -239,7 +281,8 @@ impl<'a> RowReader<'a, '_> {
             None if mark == "-" || amount <= Money(0) => Ok(outgoing(amount)),
             None if !mark.is_empty() => Err((Field::Direction, DIRECTIONS.question(mark))),
             // Some banks mark only their credits, and others only their debits.
-            None if self.marks_credits => Err(fault(Field::Direction)(advise!(
+            None if self.marks == [true, false] => Ok(outgoing(amount)),
+            None if self.marks == [true, true] => Err(fault(Field::Direction)(advise!(
                 message!(required, "is empty"),
                 "; say what that means, as in {}",
                 Answer::text("outgoing", "")

@@ -2,7 +2,10 @@
 //!
 //! Overlapping files are compared by their texts. So a row's text depends on that row and the header alone.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use tandem_state::Message;
+use tandem_state::commerce::bank::TEXT_MAX;
 
 use super::columns::{self, Field, SCHEMA, Sheet};
 use super::real_reference;
@@ -21,6 +24,7 @@ const MESSAGES: &str = "purpose narrat message memo note comment remark remit in
 const BANKS_OWN: &str = "id uid iban bic swift blz bank account acct konto rekening compte cuenta card karte address \
     adres street city zip postal mail phone category kategor categor balance saldo mandat creditor glaubiger url \
     time original";
+const COUNTERPARTS: &str = "payer sender counter gegen tegen contre";
 const PAYER: Clue = Clue {
     fits: cells::is_text,
     hints: "payer sender debtor remitter absender auftraggeber avsandare nadawca maksaja | counterpart partner \
@@ -46,33 +50,75 @@ pub(super) fn find(sheet: &mut Sheet<'_>) -> Result<(), Message> {
     // The account's holder is the same in each row.
     let payers =
         sheet.candidates(&PAYER).named().only(|column| column.cells.len() < 3 || column.distinct() > 1);
+    let payers =
+        payers.only(|column| column.says(COUNTERPARTS) || !column.says("konto account acct compte cuenta"));
     sheet.take(Field::Payer, &payers.only(|column| is_harmless(sheet, column.at)));
+    let (texts, width) = (Texts::of(sheet), sheet.header.and_then(Row::fields).unwrap_or(usize::MAX));
+    let stated: Vec<String> = sheet.rows.iter().map(|row| texts.stated(*row)).collect();
     let adds = |column: &&Column<'_>| {
-        let mut rows = sheet.rows.iter();
-        rows.any(|row| adds_to(sheet, &stated(sheet, *row), column, row.cell(column.at)))
-            && is_harmless(sheet, column.at)
+        let (is_message, mut rows) = (column.says(MESSAGES), sheet.rows.iter().zip(&stated));
+        (is_message || !column.says(BANKS_OWN))
+            && rows.any(|(row, stated)| texts.is_news(stated, is_message, row.cell(column.at)))
     };
-    let width = sheet.header.and_then(Row::fields).unwrap_or(usize::MAX);
-    let open = sheet
-        .unread()
-        .filter(|column| column.at < width && (column.says(MESSAGES) || !column.says(BANKS_OWN)));
-    let others: Vec<usize> = open.filter(adds).map(|column| column.at).collect();
+    let others = sheet.unread().filter(adds).map(|column| column.at);
+    let others: Vec<usize> = others.filter(|at| *at < width && is_harmless(sheet, *at)).collect();
     others.into_iter().for_each(|column| sheet.judge(column, Field::MoreText));
     Ok(())
 }
 
-/// Whether a cell says more than the known columns. Beside their text, only a number can: that of an invoice.
-fn adds_to(sheet: &Sheet<'_>, stated: &str, column: &Column<'_>, cell: &str) -> bool {
-    // A text that is only a number counts as that of an invoice, and must stay so.
-    let is_news = stated.is_empty() || (cells::has_digit(cell) && !cells::is_digits(stated));
-    let is_written = || match column.says(MESSAGES) {
-        true => !cells::is_date(cell),
-        false if MAIN.iter().any(|field| sheet.has(*field)) => {
-            cells::has_digit(cell) && (is_reference(cell) || (cells::is_text(cell) && cell.contains(' ')))
+/// The columns of a row's text.
+pub(super) struct Texts {
+    /// Those that a header or the mapping names, in order.
+    named: Vec<usize>,
+    has_main: bool,
+    /// The others, and whether each one's header speaks of a message.
+    judged: Vec<(usize, bool)>,
+    /// The number of the header's columns.
+    width: usize,
+}
+
+impl Texts {
+    pub(super) fn of(sheet: &Sheet<'_>) -> Texts {
+        let more =
+            sheet.columns.iter().zip(&sheet.roles).filter(|(_, role)| **role == Role::Read(Field::MoreText));
+        let (judged, more): (Vec<&Column<'_>>, Vec<&Column<'_>>) =
+            more.map(|(column, _)| column).partition(|column| sheet.judged.contains(&column.at));
+        let main = MAIN.iter().filter_map(|field| sheet.column(*field));
+        Texts {
+            has_main: main.clone().next().is_some(),
+            named: main.chain(more.iter().map(|column| column.at)).collect(),
+            judged: judged.iter().map(|column| (column.at, column.says(MESSAGES))).collect(),
+            width: sheet.header.and_then(Row::fields).unwrap_or(usize::MAX),
         }
-        false => is_reference(cell) || cells::is_text(cell),
-    };
-    is_news && !cells::is_blank(real_reference(cell)) && !stated.contains(cell) && is_written()
+    }
+
+    pub(super) fn of_row(&self, row: Row<'_>) -> String {
+        let stated = self.stated(row);
+        let judged =
+            self.judged.iter().filter(|(at, is_message)| self.is_news(&stated, *is_message, row.cell(*at)));
+        let more = judged.map(|(at, _)| row.cell(*at)).chain(row.cells().skip(self.width));
+        more.fold(stated.clone(), |all, part| all + " " + part)
+    }
+
+    fn stated(&self, row: Row<'_>) -> String {
+        let parts = self.named.iter().map(|at| real_reference(row.cell(*at))).filter(|part| !part.is_empty());
+        parts.collect::<Vec<_>>().join(" ")
+    }
+
+    /// Whether a cell says more than the named columns. Beside their text, only a number can: that of an invoice.
+    fn is_news(&self, stated: &str, is_message: bool, cell: &str) -> bool {
+        // A text that is only a number counts as that of an invoice, and must stay so.
+        let has_room = stated.is_empty()
+            || (cells::has_digit(cell) && stated.len() < TEXT_MAX && !cells::is_digits(stated));
+        let is_written = || match (is_message, self.has_main) {
+            (true, _) => !cells::is_date(cell),
+            (false, true) => {
+                cells::has_digit(cell) && (is_reference(cell) || (cells::is_text(cell) && cell.contains(' ')))
+            }
+            (false, false) => is_reference(cell) || cells::is_text(cell),
+        };
+        has_room && !cells::is_blank(real_reference(cell)) && !stated.contains(cell) && is_written()
+    }
 }
 
 /// Whether a cell is like `INV-1001`.
@@ -83,27 +129,22 @@ fn is_reference(cell: &str) -> bool {
         && !cells::is_amount(cell)
 }
 
-/// The text in the columns that a header or the mapping names.
-fn stated<'a>(sheet: &Sheet<'a>, row: Row<'a>) -> String {
-    let main = MAIN.map(|field| sheet.cell(row, field));
-    let more = more_columns(sheet).filter(|at| !sheet.judged.contains(at)).map(|at| row.cell(at));
-    let parts = main.into_iter().chain(more).map(real_reference).filter(|part| !part.is_empty());
-    parts.collect::<Vec<_>>().join(" ")
-}
-
-fn more_columns(sheet: &Sheet<'_>) -> impl Iterator<Item = usize> {
-    (0..).zip(&sheet.roles).filter(|(_, role)| **role == Role::Read(Field::MoreText)).map(|(at, _)| at)
-}
-
-pub(super) fn of<'a>(sheet: &Sheet<'a>, row: Row<'a>) -> String {
-    let stated = stated(sheet, row);
-    let judged =
-        more_columns(sheet).filter(|at| sheet.judged.contains(at)).filter_map(|at| sheet.columns.get(at));
-    let more = judged.filter(|column| adds_to(sheet, &stated, column, row.cell(column.at)));
-    let surplus = row.cells().skip(sheet.header.and_then(Row::fields).unwrap_or(usize::MAX));
-    more.map(|column| row.cell(column.at))
-        .chain(surplus)
-        .fold(stated.clone(), |all, part| format!("{all} {part}"))
+/// Takes out the rows that only continue the text above them, and returns those texts by their lines.
+pub(super) fn continuations<'a>(sheet: &mut Sheet<'a>) -> BTreeMap<usize, &'a str> {
+    let columns: Vec<usize> =
+        MAIN.iter().filter_map(|field| sheet.column(*field)).filter(|at| *at > 0).collect();
+    let text = |row: Row<'a>| {
+        let is_alone = row.filled_cells().nth(1).is_none();
+        columns.iter().map(|at| row.cell(*at)).find(|cell| is_alone && !cell.is_empty())
+    };
+    let mut above: BTreeSet<usize> =
+        sheet.rows.iter().filter(|row| text(**row).is_none()).map(|row| row.line()).collect();
+    let alone = sheet.rows.iter().chain(&sheet.remarks).filter_map(|row| Some((row.line(), text(*row)?)));
+    let mut found: BTreeMap<usize, &str> = alone.collect();
+    found.retain(|line, _| above.contains(&(line - 1)) && above.insert(*line));
+    sheet.rows.retain(|row| !found.contains_key(&row.line()));
+    sheet.remarks.retain(|row| !found.contains_key(&row.line()));
+    found
 }
 
 /// Whether the cells beyond the header continue its last column, which some banks do not quote. They do not if they may

@@ -67,13 +67,15 @@ pub(super) fn dialling<'a>(sheet: &mut Sheet<'a>, context: Context<'a>) -> Resul
     let numbers: Vec<&str> =
         sheet.rows.iter().take(SAMPLED_MAX).map(|row| sheet.cell(*row, Field::To)).collect();
     let dialling = Dialling::of(&numbers, sheet.mapping, home)?;
-    if let Some((row, cell)) = sheet.rows.iter().zip(numbers).find(|(_, cell)| dialling.is_unplaced(cell)) {
-        sheet.ask_or_note(in_cell(row.line(), &sheet.label_of(Field::To), cell, number::national_number()));
+    let mut unplaced = sheet.rows.iter().zip(&numbers).filter(|(_, cell)| dialling.is_unplaced(cell));
+    if let Some((row, cell)) = unplaced.next() {
+        let doubt = in_cell(row.line(), &sheet.label_of(Field::To), cell, number::national_number());
+        match 4 * (1 + unplaced.count()) > numbers.len() {
+            true => sheet.ask_or_note(doubt),
+            false => sheet.notes.push(doubt),
+        }
     }
-    sheet.notes.extend(
-        dialling
-            .note(sheet.rows.iter().take(SAMPLED_MAX).map(|row| sheet.cell(*row, Field::To)), sheet.mapping),
-    );
+    sheet.notes.extend(dialling.note(numbers.into_iter(), sheet.mapping));
     Ok(dialling)
 }
 
@@ -177,7 +179,7 @@ impl<'a> Formats<'a> {
             return duration::seconds(&written, unit_ms)
                 .ok_or_else(|| (length, "is not a duration such as 65 or 0:01:05".into()));
         }
-        if cells::is_blank(sheet.cell(row, Field::Start)) {
+        if sheet.has(Field::Start) && cells::is_blank(sheet.cell(row, Field::Start)) {
             return Ok(0);
         }
         let time =

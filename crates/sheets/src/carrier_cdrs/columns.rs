@@ -45,11 +45,12 @@ pub(super) const STATUSES: Words = Words([
     ),
 ]);
 
+/// `V` and `I` are the call types of the British standard CDR format.
 pub(super) const DIRECTIONS: Words = Words([
-    ("inbound", "inbound incoming in received origination trunkingoriginating eingehend entrant entrante"),
+    ("inbound", "inbound incoming in i received origination trunkingoriginating eingehend entrant entrante"),
     (
         "outbound",
-        "outbound outgoing out outboundapi outbounddial termination trunkingterminating ausgehend sortant saliente",
+        "outbound outgoing out o v outboundapi outbounddial termination trunkingterminating ausgehend sortant saliente",
     ),
 ]);
 
@@ -128,8 +129,8 @@ pub(super) const SCHEMA: Schema<Field> = Schema {
 
 pub(super) type Sheet<'a> = Layout<'a, Field>;
 
-const ENDING: &str = "end stop disconnect release hangup finish clear ende fin fine fim";
-const NOT_A_LENGTH: &str = "ring wait hold setup pdd delay code cause cost price rate charge amount increment count \
+const ENDING: &str = "end* stop disconnect release hangup finish clear ende fin fine fim";
+const NOT_A_LENGTH: &str = "ring wait hold setup pdd delay code cause cost price rate. charge. amount increment count \
     prefix ext channel port mos jitter packet bytes type status sip year month day";
 const MINUTES: &str = "min mins minut";
 const MILLISECONDS: &str = "ms msec millis";
@@ -156,17 +157,15 @@ const PRICE: Clue = Clue {
     against: &[
         IDENTIFIERS,
         MINUTES,
-        "rate per tarif tax vat balance dur durat sec secs second time mos jitter loss \
-        lat lon lng latitude longitude code band connect setup surcharge version",
+        "rate. per tarif tax vat balance dur durat sec secs second time mos jitter loss \
+        lat lon lng latitude longitude code band connect setup surcharge version pdd delay ring quality score",
     ],
 };
 
 pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), ImportError> {
     sheet.recognize_headers();
     // Many calls come from few numbers.
-    let numbers = sheet.candidates(&TO);
-    let most = numbers.columns.iter().map(Column::distinct).max().unwrap_or(0);
-    sheet.take_or_ask(Field::To, &numbers.only(|column| 3 * column.distinct() > most));
+    sheet.take_or_ask(Field::To, &sheet.candidates(&TO).varied());
     sheet.fall_back(&[Field::To]);
     find_price(sheet);
     find_times(sheet);
@@ -179,7 +178,8 @@ pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), ImportError> {
             column.holds(|cell| known(cell).is_some()) && has(true) && has(false)
         });
     }
-    sheet.check_lengths();
+    // Nothing is stored, and most shifted cells make their row invalid.
+    sheet.notes.extend(sheet.shifted_rows().map(|(note, _)| note));
     let lengths = [Field::Seconds, Field::Minutes, Field::Milliseconds, Field::End];
     sheet.require(&[&[Field::To], &[Field::Start, Field::Date], &lengths])
 }
@@ -198,12 +198,12 @@ fn find_times(sheet: &mut Sheet<'_>) {
         sheet.take(Field::Date, &sheet.candidates(&DATE).first());
     }
     sheet.fall_back(&[Field::Start, Field::Date]);
-    let zones = Clue {
-        fits: |cell| date::zone(cell).is_some() && !cells::is_amount(cell),
-        hints: "zone tz",
-        against: &[],
-    };
-    sheet.take(Field::Zone, &sheet.candidates(&zones));
+    let zones =
+        Clue { fits: |cell| date::zone(cell).is_some(), hints: "zone tz", against: &[CALLERS, CALLEES] };
+    let is_stated =
+        [Field::Start, Field::Date].iter().any(|field| date::zone_in(&sheet.label_of(*field)).is_some());
+    let found = sheet.candidates(&zones).named().only(|column| !is_stated && !column.holds(cells::is_digits));
+    sheet.take(Field::Zone, &found);
 }
 
 fn find_length(sheet: &mut Sheet<'_>) {
@@ -219,7 +219,7 @@ fn find_length(sheet: &mut Sheet<'_>) {
     let in_unit =
         |stems: &str| sheet.candidates(&Clue { hints: "", ..others }).only(|column| column.says(stems));
     let seconds = sheet.candidates(&SECONDS).named_or(|column| !column.holds(amount::is_fraction));
-    let seconds = seconds.preferring(|column| is_time_to_end(sheet, column));
+    let seconds = seconds.preferring(|column| is_time_to_end(sheet, column)).varied();
     let (minutes, milliseconds, ends) =
         (in_unit(MINUTES), in_unit(MILLISECONDS), sheet.candidates(&END).named());
     let found = [(Field::Milliseconds, milliseconds), (Field::Minutes, minutes), (Field::End, ends)];

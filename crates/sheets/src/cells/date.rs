@@ -142,6 +142,9 @@ pub(crate) fn without_colons(text: &str) -> Option<(ClusterTime, bool)> {
 
 /// The date in a cell, without any time that follows it.
 pub(crate) fn day_of(cell: &str, order: Order) -> Option<Date> {
+    if cell.bytes().take_while(u8::is_ascii_digit).count() == 14 && cell.starts_with("20") {
+        return without_colons(cell.get(..14)?).and_then(|_| day(cell.get(..8)?, order));
+    }
     let before_time = cell.split_once(':').and_then(|(start, _)| start.rsplit_once([' ', 'T']));
     day(before_time.map_or(cell, |(date, _)| date), order)
 }

@@ -56,6 +56,11 @@ pub(crate) fn only_country(column: &Column<'_>) -> Option<&'static str> {
     column.holds(|cell| country(cell) == Some(first)).then_some(first)
 }
 
+/// In Leeds, a national number of eleven digits starts with 011 too.
+fn has_american_exit(digits: &str) -> bool {
+    digits.len() > 11 && digits.strip_prefix("011").is_some_and(|rest| plans::code_of(rest).is_some())
+}
+
 /// How a column writes its numbers.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Dialling<'a> {
@@ -81,8 +86,7 @@ impl<'a> Dialling<'a> {
         let bare = || dialled.iter().map(|(all, _)| all).filter(|all| !all.starts_with('0'));
         let impossible = || bare().filter(|all| !plans::is_possible_number(all));
         let is_american = |national: &str| plans::is_possible_number(&format!("1{national}"));
-        let has_exit =
-            dialled.iter().any(|(all, _)| all.strip_prefix("011").is_some_and(plans::is_possible_number));
+        let has_exit = dialled.iter().any(|(all, _)| has_american_exit(all));
         let has_long_distance = bare().any(|all| all.strip_prefix('1').is_some_and(is_american));
         let has_trunk_prefix = dialled.iter().any(|(all, _)| all.starts_with('0') && !all.starts_with("011"));
         let are_national = 3 * impossible().count() > bare().count();
@@ -142,9 +146,9 @@ impl<'a> Dialling<'a> {
         }
         let (country, plan) = (self.country, plans::of(self.country));
         let is_national = |digits: &str| plan.is_some_and(|plan| plan.lengths.contains(&digits.len()));
-        // In Leeds, a national number starts with 011.
         let is_exit = |exit: &&str| match digits.strip_prefix(exit) {
-            Some(_) if *exit == "00" || (*exit == "011" && matches!(country, "" | "1")) => true,
+            Some(_) if *exit == "00" || (*exit == "011" && country == "1") => true,
+            Some(_) if *exit == "011" && country.is_empty() => has_american_exit(&digits),
             Some(rest) => {
                 plans::is_possible_number(rest) && !is_national(digits.get(1..).unwrap_or_default())
             }

@@ -6,12 +6,22 @@ use tandem_state::{Message, message};
 use super::{Layout, Role, SKIP};
 use crate::cells;
 use crate::errors::{Examples, ImportError, LISTED_MAX, excerpt, in_cell};
+use crate::judge::Test;
 use crate::table::Row;
 use crate::{Answer, advise};
 
 /// The starts of the texts that a spreadsheet shows in place of a value.
 const ERROR_CELLS: [&str; 12] =
     ["#DIV/0", "#N/A", "#NAME", "#NULL", "#NUM", "#REF", "#VALUE", "#WERT", "#BEZUG", "#NV", "####", "Err:5"];
+
+/// The values that no text is mistaken for.
+const ANCHORS: [Test; 5] = [
+    |cell| crate::phones::mac(cell).is_some(),
+    cells::is_email,
+    cells::is_amount,
+    cells::is_phone,
+    cells::is_time,
+];
 
 /// In place of a field: the column names the unit of the calls' lengths.
 pub(crate) const UNIT: &str = "unit of lengths";
@@ -111,36 +121,52 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         self.header.and_then(Row::fields).is_some_and(|fields| row.width() > fields)
     }
 
-    /// Questions the rows that are longer than the header, because a stray separator shifts their cells. A number or an
-    /// address in the last column that is read shows that the surplus comes after it.
+    /// Asks about [shifted rows](Layout::shifted_rows), unless the cells that are read seem to be in their places.
     pub(crate) fn check_lengths(&mut self) {
-        let last = self.roles.iter().rposition(|role| matches!(role, Role::Read(_))).unwrap_or(0);
+        let Some((doubt, is_harmless)) = self.shifted_rows() else { return };
+        let last_column = || Answer::word("ignore", &self.roles.len().to_string());
+        match (is_harmless || self.mapping.is_given(), self.rows.iter().any(|row| self.is_long(*row))) {
+            (true, _) => self.notes.push(doubt),
+            (false, true) => {
+                self.open.push(advise!(doubt, "; correct it, or skip the surplus with {}", last_column()))
+            }
+            (false, false) => self.open.push(doubt.between("", "; add its missing separator")),
+        }
+    }
+
+    /// Names the rows whose cells a stray or a missing separator may have shifted, and tells whether that is harmless.
+    pub(crate) fn shifted_rows(&self) -> Option<(Message, bool)> {
+        let mut lines = Examples::default();
+        let odd = || self.rows.iter().copied().filter(|row| self.is_long(*row) || self.has_moved_left(*row));
+        odd().for_each(|row| lines.add(|| row.line().to_string()));
+        let first = odd().next()?;
         let is_belied = |at: usize| {
             let named = self.schema.recognize(self.header_of(at));
             named.is_some_and(|(field, _)| self.has_only(at, |cell| !(self.schema.fits)(field, cell)))
         };
-        let is_shifted = self.unknown().any(is_belied);
-        let is_anchor = |cell: &str| cells::is_email(cell) || cells::is_amount(cell) || cells::is_phone(cell);
-        let (mut lines, mut is_harmless) = (Examples::default(), !is_shifted);
-        let mut long = self.rows.iter().filter(|row| self.is_long(**row)).peekable();
-        let Some(&&first) = long.peek() else { return };
-        for row in long {
-            lines.add(|| row.line().to_string());
-            is_harmless &= is_anchor(row.cell(last)) || cells::is_time(row.cell(last));
-        }
-        let (count, lines) = (first.width(), lines.to_param());
-        let doubt =
-            message!(long_rows(lines), "the row has more cells than the header, so they may be shifted");
-        let doubt = in_cell(first.line(), "", "", doubt);
-        if is_harmless || self.mapping.is_given() {
-            self.notes.push(doubt);
-        } else {
-            self.open.push(advise!(
-                doubt,
-                "; correct the row or the header, or skip the surplus with {}",
-                Answer::word("ignore", &count.to_string())
-            ));
-        }
+        // A value in the last column that is read shows that the surplus comes after it.
+        let last = self.roles.iter().rposition(|role| matches!(role, Role::Read(_))).unwrap_or(0);
+        let is_anchored = |row: Row<'_>| self.is_long(row) && ANCHORS.iter().any(|fits| fits(row.cell(last)));
+        let is_harmless = !self.unknown().any(is_belied) && odd().all(is_anchored);
+        let doubt = message!(
+            shifted_rows(lines = lines.to_param()),
+            "the row's length differs from the header's, so its cells may be shifted"
+        );
+        Some((in_cell(first.line(), "", "", doubt), is_harmless))
+    }
+
+    /// Whether a short row ends with a kind of value that belongs into a later column.
+    fn has_moved_left(&self, row: Row<'_>) -> bool {
+        let is_short =
+            row.fields().zip(self.header.and_then(Row::fields)).is_some_and(|(own, usual)| own < usual);
+        let Some([own, later @ ..]) = self.columns.get(row.width().saturating_sub(1)..).filter(|_| is_short)
+        else {
+            return false;
+        };
+        let is_misplaced = |fits: Test| {
+            fits(row.cell(own.at)) && !own.holds(fits) && later.iter().any(|other| other.holds(fits))
+        };
+        [cells::is_email, cells::is_time].into_iter().any(is_misplaced)
     }
 }
 

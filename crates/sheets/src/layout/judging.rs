@@ -1,6 +1,6 @@
 //! Gives the fields that no known header stands for to the columns that the [judge](crate::judge) finds.
 
-use tandem_state::Message;
+use tandem_state::{Message, message};
 
 use super::{Layout, Role};
 use crate::errors::ImportError;
@@ -70,6 +70,9 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
     pub(crate) fn require(&mut self, groups: &[&[F]]) -> Result<(), ImportError> {
         let lacking = groups.iter().filter(|group| !group.iter().any(|field| self.has(*field)));
         let names: Vec<&str> = lacking.filter_map(|group| Some(self.name_of(*group.first()?))).collect();
+        if !names.is_empty() && self.rows.is_empty() && self.remarks.is_empty() {
+            return Err(message!(no_rows, "the file has no rows").into());
+        }
         // The headers follow the last one.
         let missing = (1..).zip(&names).map(|(number, name)| self.missing(name, number == names.len()));
         let mut all: Vec<Message> = missing.collect();

@@ -314,7 +314,8 @@ fn settle_north_american(sheet: &mut Sheet<'_>) -> Result<(), Message> {
 /// Next to a country code, a column such as `Code` holds either whole prefixes or area codes.
 fn settle_code_beside_country(sheet: &mut Sheet<'_>) -> Result<(), Message> {
     let (repeating, all) = repeats_country(sheet, Field::Prefix);
-    if repeating == all {
+    // A country can have several codes, of which the column names one.
+    if repeating == all || (all >= 20 && 10 * repeating >= 9 * all) {
         return Ok(());
     }
     if repeating * 2 >= all || sheet.has(Field::Area) || sheet.mapping.get("prefix").is_some() {

@@ -8,11 +8,13 @@ use crate::judge::{Clue, Column, IDENTIFIERS, Test};
 const CONNECTING: &str = "connect conn setup set flagfall establ verbindung scatto";
 const OFF_PEAK: &str = "off offpeak evening night";
 const FIRST: &str = "first init minimum min start";
-const NEXT: &str = "next subseq additional incr inc step block";
+const NEXT: &str =
+    "next subseq additional incr inc step block | interval pulse takt sec secs second bill unit";
+const NOT_A_STEP: &str = "length len digit grace free nocharge max maximum";
 const TIMING: &str = "interval incr inc pulse takt round billing duration dur sec secs second period block";
 /// Stems in the headers of amounts that only describe a price, or change it in a way of their own.
 const OTHER_AMOUNTS: &str = "old prev diff delta change variance tax vat discount surcharge weekend asr acd pdd margin \
-    call minimum maximum max month sms mms";
+    minimum maximum max month sms mms";
 const NOT_A_START: &str = "updat modif creat issu last";
 const ENDING: &str = "end until till expir to bis fin stop";
 
@@ -28,10 +30,8 @@ const PREFIX: Clue = Clue {
 };
 const CONNECT: Clue =
     Clue { fits: amount::is_number, hints: CONNECTING, against: &[TIMING, "time old prev"] };
-const FIRST_INCREMENT: Clue =
-    Clue { fits: is_step, hints: FIRST, against: &["charge cost fee price rate length len digit"] };
-const NEXT_INCREMENT: Clue =
-    Clue { hints: NEXT, against: &[FIRST, "charge cost fee price rate"], ..FIRST_INCREMENT };
+const FIRST_INCREMENT: Clue = Clue { fits: is_step, hints: FIRST, against: &[NOT_A_STEP] };
+const NEXT_INCREMENT: Clue = Clue { fits: is_step, hints: NEXT, against: &[FIRST, NOT_A_STEP] };
 const INCREMENTS: Clue = Clue {
     fits: |cell| {
         cell.split_once(['/', '+', '-']).is_some_and(|(first, next)| is_step(first) && is_step(next))
@@ -69,10 +69,10 @@ fn is_step(cell: &str) -> bool {
 pub(super) fn assign(sheet: &mut Sheet<'_>) {
     if prices::first_column(sheet).is_none() {
         let has_fraction = |column: &Column<'_>| sheet.values(column.at).any(amount::is_fraction);
-        sheet.take_or_ask(
-            Field::PerMinute,
-            &sheet.candidates(&PRICE).named_or(has_fraction).preferring(has_fraction),
-        );
+        let is_per_call =
+            |column: &Column<'_>| column.says("call") && column.says("per pro") && !column.says("min minut");
+        let found = sheet.candidates(&PRICE).only(|column| !is_per_call(column)).named_or(has_fraction);
+        sheet.take_or_ask(Field::PerMinute, &found.preferring(has_fraction));
         sheet.fall_back(&prices::PER_MINUTE);
     }
     if !sheet.has(Field::Npa) && !sheet.has(Field::Area) {
@@ -88,26 +88,48 @@ pub(super) fn assign(sheet: &mut Sheet<'_>) {
         sheet.take_or_ask(Field::Prefix, &found.only(is_needed));
         sheet.fall_back(&[Field::Prefix, Field::Country]);
     }
+    assign_increments(sheet);
+    assign_terms(sheet);
+}
+
+fn assign_increments(sheet: &mut Sheet<'_>) {
     let is_split = sheet.has(Field::FirstIncrement) || sheet.has(Field::NextIncrement);
     sheet.take(Field::Increments, &sheet.candidates(&INCREMENTS).only(|_| !is_split));
-    // A bare `Min` may be money.
-    sheet.take(
-        Field::FirstIncrement,
-        &sheet.candidates(&FIRST_INCREMENT).named().only(|column| column.says(TIMING) || column.says("time")),
-    );
-    sheet.take(
-        Field::NextIncrement,
-        &sheet.candidates(&NEXT_INCREMENT).named().only(|_| !sheet.has(Field::Increments)),
-    );
-    for (field, clue) in
-        [(Field::Connect, CONNECT), (Field::Since, SINCE), (Field::Until, UNTIL), (Field::Barred, BARRED)]
-    {
+    let is_timed = |column: &Column<'_>| column.says(TIMING) || column.says("time");
+    let steps = |sheet: &Sheet<'_>, clue: &Clue| {
+        let found = sheet.candidates(clue).named().only(|column| sheet.has_only(column.at, is_step));
+        found.only(|column| is_timed(column) || !column.says("charge cost fee price")).sole()
+    };
+    let next = steps(sheet, &NEXT_INCREMENT)
+        .filter(|_| !sheet.has(Field::Increments) && !sheet.has(Field::NextIncrement));
+    next.into_iter().for_each(|column| sheet.judge(column, Field::NextIncrement));
+    // A bare `Minimum` may be money, unless it stands beside an increment.
+    let has_step = [Field::Increments, Field::NextIncrement].into_iter().any(|field| {
+        sheet.sample(field).is_some_and(|column| column.holds(is_step)) && sheet.mapping.get("unit").is_none()
+    });
+    let minimum = sheet.column(Field::Minimum).filter(|at| {
+        let is_bare =
+            sheet.header_of(*at).eq_ignore_ascii_case("minimum") && sheet.mapping.get("minimum").is_none();
+        has_step && is_bare && sheet.has_only(*at, is_step)
+    });
+    let first =
+        steps(sheet, &FIRST_INCREMENT).filter(|at| has_step || sheet.columns.get(*at).is_some_and(is_timed));
+    if let Some(column) = first.or(minimum).filter(|_| !sheet.has(Field::FirstIncrement)) {
+        sheet.judge(column, Field::FirstIncrement);
+    }
+}
+
+fn assign_terms(sheet: &mut Sheet<'_>) {
+    for (field, clue) in [(Field::Connect, CONNECT), (Field::Since, SINCE), (Field::Until, UNTIL)] {
         sheet.take_named(field, &clue);
     }
-    sheet.take_named(
-        Field::OffPeak,
-        &Clue { hints: OFF_PEAK, against: &[CONNECTING, OTHER_AMOUNTS, TIMING], ..CONNECT },
-    );
+    let allows =
+        |column: &Column<'_>| sheet.rows.iter().any(|row| status::flag(row.cell(column.at)) == Some(false));
+    sheet.take(Field::Barred, &sheet.candidates(&BARRED).named().only(allows));
+    // Zeros say that there is no such price.
+    let off_peak = Clue { hints: OFF_PEAK, against: &[CONNECTING, OTHER_AMOUNTS, TIMING], ..CONNECT };
+    let is_priced = |column: &Column<'_>| column.holds(|cell| cell.contains(|c| matches!(c, '1'..='9')));
+    sheet.take(Field::OffPeak, &sheet.candidates(&off_peak).named().only(is_priced));
 }
 
 fn is_counter(column: &Column<'_>) -> bool {

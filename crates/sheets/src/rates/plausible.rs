@@ -7,7 +7,8 @@ use tandem_state::{Message, message};
 use super::columns::{Field, Sheet};
 use super::prefix;
 use super::versions::Entry;
-use crate::cells::{number, plans};
+use crate::cells::{self, number, plans};
+use crate::judge::Column;
 use crate::report::RowNotes;
 use crate::table::SAMPLE_ROWS;
 use crate::{Answer, advise};
@@ -52,7 +53,9 @@ pub(super) fn country<'a>(sheet: &mut Sheet<'a>) -> Result<Option<National<'a>>,
         return Ok(None);
     };
     let rows = sheet.rows.iter().step_by(sheet.rows.len() / SAMPLE_ROWS + 1);
-    let rows = rows.map(|row| (row.cell(column), plans::country_named(sheet.cell(*row, Field::Name))));
+    let is_names = |column: &&Column<'_>| column.distinct() > 1 && column.holds(cells::is_text);
+    let names = sheet.column(Field::Name).or_else(|| Some(sheet.unread().find(is_names)?.at));
+    let rows = rows.map(|row| (row.cell(column), names.and_then(|at| plans::country_named(row.cell(at)))));
     let rows: Vec<(&str, Option<&str>)> =
         rows.filter(|(code, _)| !National::is_international(code)).collect();
     let count = |test: &dyn Fn(&str) -> bool| rows.iter().filter(|(code, _)| test(code)).count();

@@ -1,12 +1,13 @@
 //! Finds the columns that are not read but could change a price, by their headers and by their values.
 
-use tandem_state::Message;
+use tandem_state::{Message, message};
 
 use super::columns::{Field, Sheet, words};
 use super::{amount, currency, judged, prefix, status};
 use crate::cells::date::{self, Bound, Order};
 use crate::layout::{Doubt, is_among};
 use crate::table::Row;
+use crate::{Answer, advise};
 
 /// Words in the headers of columns whose numbers describe a row without changing its price.
 const DESCRIPTIVE: &str = "id lata ocn mcc mnc asr acd pdd difference diff delta variance old previous prev updated \
@@ -78,17 +79,21 @@ fn first_relevant_row<'a>(sheet: &Sheet<'a>, column: usize) -> Option<Row<'a>> {
         }
     };
     let row = sheet.rows.iter().find(is_relevant).copied();
-    let is_flag = !is_descriptive && !is_enabling && !is_classifying && is_rare_flag(sheet, column);
-    let row = row.or_else(|| {
-        sheet.first_with(column, |cell| cell == "1").filter(|_| is_flag && !sheet.mapping.is_given())
-    });
     row.or_else(|| sheet.rows.first().copied().filter(|_| !is_descriptive && holds_increments(sheet, column)))
 }
 
-/// Whether a column marks a minority of the rows with a 1, and the others with a 0.
-fn is_rare_flag(sheet: &Sheet<'_>, column: usize) -> bool {
-    let marked = sheet.values(column).filter(|cell| *cell == "1").count();
-    sheet.has_only(column, |cell| ["0", "1"].contains(&cell)) && 2 * marked < sheet.values(column).count()
+/// One note for each column that marks a minority of the rows with a 1, and the others with a 0.
+pub(super) fn flags(sheet: &Sheet<'_>) -> impl Iterator<Item = Message> {
+    let is_flag = |column: &usize| {
+        let marked = || sheet.values(*column).filter(|cell| *cell == "1").count();
+        sheet.has_only(*column, |cell| ["0", "1"].contains(&cell))
+            && (1..sheet.values(*column).count().div_ceil(2)).contains(&marked())
+            && ![DESCRIPTIVE, ENABLING, CLASSIFYING].iter().any(|list| sheet.header_has(*column, list))
+    };
+    sheet.unknown().filter(is_flag).map(|column| sheet.label(column)).map(|label| {
+        let note = message!(unclear_column(label), "the column {label:?} marks some rows, and is not read");
+        advise!(note, "; if it bars them, use {}", Answer::text("barred", &label))
+    })
 }
 
 /// Whether a cell is zero or says "no".

@@ -123,6 +123,8 @@ fn parse_into(table: &mut Table, text: &str, separator: u8, rows_max: usize) -> 
 /// The fields of a line that a spreadsheet has saved as one quoted cell, because it expected another separator.
 fn unwrapped(source: &str, record: &StringRecord, (separator, usual): (u8, usize)) -> Option<StringRecord> {
     let line = record.get(0).filter(|_| record.len() == 1 && source.starts_with('"'))?;
+    // A reader takes long to set up, and a list with one column has many such lines.
+    line.matches(char::from(separator)).nth(1)?;
     let mut reader =
         ReaderBuilder::new().delimiter(separator).has_headers(false).from_reader(line.as_bytes());
     let inner =

@@ -31,11 +31,16 @@ fn numbers_times_lengths_and_prices_are_found_under_any_header() {
         "Giorno;Ora;Chiamante;Chiamato;Durata;Costo\n17.12.2026;08:15:20;+390212345678;+493023125000;42s;0,007\n",
         "Called number,Answer time,End time,Cost\n+493023125000,2026-12-17 08:15:20,2026-12-17 08:16:02,0.007\n\
          +493023125001,,2026-12-17 09:00:00,0\n",
+        "DESTINATION,STARTDATE,ENDDATE,COSTPERMINUTE,TOTALCOST\n+493023125000,1797495320,1797495362,0.01,0.007\n",
+        "To,Start,Seconds,Call Rate,Rated Amount\n+493023125000,2026-12-17 08:15:20,42,0.01,0.007\n",
         "A Party,B Party,Connected,Length (min),Rate,Charged (EUR)\n\
          442079460100,493023125000,2026-12-17T08:15:20Z,0.7,0.01,0.007\n",
         "Xa,Xb,Xc,Xd,Xe,Xf\n+493023125000,2026-12-17 08:15:20,2026-12-17 08:16:02,16,42,€0.007\n",
     ];
     assert_all_read(read, &files, &CALL);
+    let rows: String =
+        (1..5).map(|nth| format!("6434,2026-12-17 08:15:20,{nth},49302312500{nth}\n")).collect();
+    assert_eq!(read(&rows, "").unwrap().0[0], "2026-12-17T08:15:20Z +493023125001 1 -");
 }
 
 #[test]
@@ -66,7 +71,8 @@ fn calls_of_the_other_direction_are_left_out() {
     );
     // A carrier may name the direction from its own side.
     let all_inbound = format!("{header},inbound,+493023125000,42,0.007\n");
-    assert_all_read(read, &[&mixed, &all_inbound], &CALL);
+    let coded = mixed.replace("outbound", "V").replace("inbound", "I");
+    assert_all_read(read, &[&mixed, &coded, &all_inbound], &CALL);
     assert!(codes(&read(&mixed, "").unwrap().1.notes).contains(&"other_direction"));
 }
 
@@ -103,4 +109,18 @@ fn an_empty_price_is_unknown_and_an_unread_column_of_money_is_asked_about() {
     let file = "Start,To,Seconds,Xa,Xb\n2026-12-17 08:15:20,+493023125000,42,0.01,0.007\n";
     assert!(refusal(read(file, "")).to_string().contains("--map price="));
     assert!(read(file, "to=To").is_ok());
+}
+
+#[test]
+fn a_column_that_only_resembles_a_field_changes_nothing() {
+    let files = [
+        "Start,To,Seconds,Cost,Region\n2026-12-17 08:15:20,+493023125000,42,0.007,WEST\n",
+        "Start (UTC),To,Seconds,Cost,Time zone\n2026-12-17 08:15:20,+493023125000,42,0.007,Europe/Berlin\n",
+        "Start,To,Seconds,Cost,Status\n2026-12-17 08:15:20,+493023125000,42,0.007,OK,surplus\n",
+    ];
+    assert_all_read(read, &files, &CALL);
+    let internal = "2026-12-17 08:15:20,112,42,1.5\n".repeat(9);
+    assert!(
+        read(&format!("Start,To,Seconds,PDD\n{internal}2026-12-17 08:15:20,300010001,42,1.5\n"), "").is_ok()
+    );
 }

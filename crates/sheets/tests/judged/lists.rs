@@ -19,10 +19,11 @@ fn extensions_and_names_are_found_under_any_header() {
         "User,First name,Last name,Extension\nalee,Ann,Lee,311\nbray,Bob,Ray,312\n",
     ];
     assert_all_read(read, &files, &["311 Ann Lee", "312 Bob Ray"]);
+    assert!(read("Destination,Increment\nSpain,60\nFrance,60\n", "").is_err());
 }
 
 #[test]
-fn a_row_with_more_cells_than_the_header_is_never_read_shifted() {
+fn a_row_of_another_length_than_the_header_is_never_read_shifted() {
     let comma = "Extension,Name,Department\n311,Lee, Ann,Sales\n312,Bob Ray,Support\n";
     assert_all_read(read, &[comma], &["311 Lee, Ann", "312 Bob Ray"]);
     let unnamed_last = "Extension,Name,Email\n311,Ann Lee,a@a.example,Sales\n";
@@ -30,6 +31,7 @@ fn a_row_with_more_cells_than_the_header_is_never_read_shifted() {
     for file in [
         "Extension,PIN,First name,Last name,Email\n311,1234,Xk29d-a,Ann,Lee,a@a.example\n",
         "Extension,Name,Department\n311,Lee,Ann,Sales\n",
+        "Extension,First name,Last name,Email\n311,Ann,a@a.example\n312,Bob,Ray,b@a.example\n313,Cy,Oak,c@a.example\n",
     ] {
         assert!(refusal(read(file, "")).to_string().starts_with("line 2: "), "{file}");
     }
@@ -42,6 +44,7 @@ fn a_mac_address_shows_its_column_unless_it_could_be_a_serial_number() {
         Some(format!("{} {}", list.phones[0].mac, list.phones[0].extension))
     };
     assert_eq!(read("Serial,Xa,Toestel\n201234567890,00:15:65:aa:bb:cc,311\n").unwrap(), "001565aabbcc 311");
+    assert_eq!(read("MAC\n001565aabbcc,T54W\n").unwrap(), "001565aabbcc ");
     assert_eq!(read("Xa,Toestel\n201234567890,311\n"), None);
 }
 

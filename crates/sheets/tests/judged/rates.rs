@@ -33,19 +33,30 @@ fn prefixes_prices_and_increments_are_found_under_any_header() {
         "Row,Xa,Xb,Xc\n1,43,0.013,60/1\n2,43664,0.04,60/1\n",
         "Code,Numbers,ppm,Initial Interval Sec,Next Incr\nAT,43,0.013,60,1\nAT,43664,0.04,60,1\n",
         "Country Code,Dial Pattern,Tariff,Sell Price,Pulse\nAT,43,Gold,0.013,60/1\nAT,43664,Gold,0.04,60/1\n",
+        "prefix,rate_cost,rate_increment,rate_minimum\n43,0.013,1,60\n43664,0.04,1,60\n",
+        "Prefix,Rate,Minimum,Increment\n43,0.013,60,1\n43664,0.04,60,1\n",
+        "Match Prefix,Rate,Billable Unit(s),Initial Time(s)\n43,0.013,1,60\n43664,0.04,1,60\n",
+        "Prefix,Call Rate,Pulse\n43,0.013,60/1\n43664,0.04,60/1\n",
         "Austria,43,0.013,60/1\nAustria mobile,43664,0.04,60/1\n",
     ];
     assert_all_read(read, &files, &["+43 0.013 60/1", "+43664 0.04 60/1"]);
+    assert!(read("Prefix,Cost per Call,Fee per Call\n43,0.10,0.2\n", "").is_err());
     let barred = "Prefix,Rate,Reject calls\n34,0.016,0\n34902,0.45,1\n";
     assert_all_read(read, &[barred], &["+34 0.016 1/1", "+34902 barred"]);
+}
+
+#[test]
+fn a_few_odd_rows_do_not_make_whole_prefixes_doubtful() {
+    let rows: String = (10..40).map(|area| format!("49,49{area},0.01,60\n")).collect();
+    let (rows, _) =
+        read(&format!("Country Code,Prefix,Rate,Unit in Seconds\n1809,1829,0.1,60\n{rows}"), "").unwrap();
+    assert_eq!(rows[..2], ["+1829 0.10 60/60", "+4910 0.01 60/60"]);
 }
 
 #[test]
 fn an_unread_column_is_offered_to_the_fields_that_its_cells_fit() {
     let question = refusal(read("code,rate,Xa\n31,1,2030-01-01\n", "")).to_string();
     assert!(question.contains(r#"--map since="Xa""#) && !question.contains("FIELD"), "{question}");
-    let flags = refusal(read("code,rate,Xa\n31,1,0\n319,2,1\n32,1,0\n", "")).to_string();
-    assert!(flags.contains(r#"--map barred="Xa""#), "{flags}");
 }
 
 #[test]
@@ -56,6 +67,7 @@ fn national_codes_get_their_country_or_a_question() {
     assert_all_read(read, &[named], &expected);
     let saved = named.replace("\n0", "\n");
     assert_eq!(read(&saved, &proposal(&refusal(read(&saved, "")))).unwrap().0, expected);
+    assert_eq!(proposal(&refusal(read(saved.split_once('\n').unwrap().1, ""))), r#"country="44""#);
     let unnamed = named.replace("UK ", "");
     assert!(refusal(read(&unnamed, "")).to_string().contains("--map country="));
     assert_eq!(read(&unnamed, "country=44").unwrap().0, expected);
@@ -91,4 +103,13 @@ fn prices_are_compared_with_those_of_the_deck() {
     let (_, report) = read_over(&deck, &sheet("0.013").replace("33,0.013", "33,0.13"), "").unwrap();
     assert_eq!(codes(&report.notes), ["price_jumps"]);
     assert!(report.notes[0].ends_with(": +33 from 0.012 to 0.13 (line 5)"), "{report:?}");
+}
+
+#[test]
+fn a_harmless_column_stays_unread() {
+    let file = "Prefix,Rate,Evening,Blocks,Tier\n31,0.01,0,1,0\n32,0.01,0,1,1\n33,0.01,0,1,0\n";
+    let (_, report) = read(file, "").unwrap();
+    let fields: Vec<&str> = report.columns.iter().filter_map(|column| column.field).collect();
+    assert!(!fields.contains(&"off_peak") && !fields.contains(&"barred"), "{fields:?}");
+    assert!(report.notes.iter().any(|note| note.contains(r#"--map barred="Tier""#)), "{report:?}");
 }
