@@ -14,6 +14,7 @@ mod encryption;
 pub(crate) mod fill;
 mod format0;
 pub(crate) mod losses;
+mod paced;
 pub(crate) mod pieces;
 mod reader;
 pub(crate) mod restore;
@@ -163,6 +164,7 @@ impl Node {
         missing: MissingFiles,
         to: impl Write,
     ) -> Result<BackupHead, BackupError> {
+        let to = paced::Paced::new(to, || !self.shared.view.load().calls.active().is_empty());
         self.with_source(missing, |source| source.write(passphrase, &Pieces::default(), to))
     }
 
