@@ -34,6 +34,14 @@ const SGML: &str = "OFXHEADER:100\nDATA:OFXSGML\nVERSION:102\n\n<OFX><BANKMSGSRS
     <AVAILBAL><BALAMT>5<DTASOF>20270201</AVAILBAL></STMTRS></STMTTRNRS></BANKMSGSRSV1></OFX>\n";
 
 #[test]
+fn an_ofx_balance_from_after_the_last_day_is_not_the_closing_balance() {
+    for (end, has_balance) in [("20270131", true), ("20270120", false)] {
+        let statement = read(SGML.replace("<BANKTRANLIST>", &format!("<BANKTRANLIST><DTEND>{end}"))).unwrap();
+        assert_eq!(statement.periods[0].closing.is_some(), has_balance, "{end}");
+    }
+}
+
+#[test]
 fn ofx_is_read_as_sgml_and_as_xml() {
     let xml = SGML
         .replace(

@@ -14,11 +14,12 @@ use crate::cells::amount;
 /// The aggregates that hold the transactions of one account.
 const STATEMENTS: [&str; 3] = ["STMTRS", "CCSTMTRS", "INVSTMTRS"];
 /// The values that are read.
-const VALUES: [&str; 14] = [
+const VALUES: [&str; 15] = [
     "CURDEF",
     "ACCTID",
     "BALAMT",
     "DTASOF",
+    "DTEND",
     "TRNTYPE",
     "DTPOSTED",
     "DTAVAIL",
@@ -133,7 +134,12 @@ impl Account<'_> {
             self.add(one, (currency, is_signed), collector)
                 .map_err(|why| format!("transaction {number}: {why}"))?;
         }
-        let closing = date(&self.ledger, "DTASOF").zip(money(&self.ledger, "BALAMT")).map(Balance::of);
+        // Many banks state the balance of the day of the download, which has transactions that the file lacks.
+        let is_covered = |day: &Date| date(&self.own, "DTEND").is_none_or(|end| *day <= end);
+        let closing = date(&self.ledger, "DTASOF")
+            .filter(is_covered)
+            .zip(money(&self.ledger, "BALAMT"))
+            .map(Balance::of);
         collector.end_period((value(&self.own, "ACCTID"), currency), [None, closing])
     }
 
