@@ -30,6 +30,7 @@ mod local;
 mod manual;
 mod move_data;
 mod move_tenant;
+mod number_import;
 mod objects;
 mod owner;
 mod people;

@@ -84,6 +84,9 @@ pub(crate) enum NumbersCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Add a list of DIDs to the inventory, as number ranges. Numbers that a range has already are skipped
+    #[command(after_help = "Example:\n  tandem numbers import dids.csv --supplier wholesale --dry-run")]
+    Import(NumberImportArgs),
     /// Show the share of the inventory at each supplier, and the cost of idle numbers
     #[command(after_help = "Example:\n  tandem numbers report")]
     Report(Remote),
@@ -123,6 +126,27 @@ pub(crate) enum NumbersCommand {
         #[command(flatten)]
         remote: Remote,
     },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct NumberImportArgs {
+    /// The CSV, XLSX or ZIP file, with a number or a block in each row
+    pub(crate) file: PathBuf,
+    /// The number supplier that hosts the numbers
+    #[arg(long, value_name = "NAME", default_value = "")]
+    pub(crate) supplier: String,
+    /// The currency of monthly costs that state none
+    #[arg(long, value_name = "CODE", default_value = "")]
+    pub(crate) currency: String,
+    /// Map a field to a column's header or number; may be repeated. Fields: number, last, size, country_code, locality,
+    /// monthly_cost, currency, ignore. Options: country, unit, skip, sheet, file, encoding
+    #[arg(long, value_name = "FIELD=HEADER")]
+    pub(crate) map: Vec<String>,
+    /// Show how the file is understood, without importing
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    #[command(flatten)]
+    pub(crate) remote: Remote,
 }
 
 #[derive(Debug, Subcommand)]

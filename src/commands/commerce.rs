@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tandem_api::List;
 
 use super::resources::format_value;
-use super::{accounting, scoped, with_client};
+use super::{accounting, number_import, scoped, with_client};
 use crate::cli::Remote;
 use crate::cli::commerce::*;
 use crate::client::{Client, segment};
@@ -82,6 +82,9 @@ fn numbers(command: NumbersCommand) -> anyhow::Result<()> {
     match command {
         NumbersCommand::List { state, prefix, limit, remote } => {
             list(&remote, "/v1/inventory", &[("state", state), ("prefix", prefix)], limit, NUMBER)
+        }
+        NumbersCommand::Import(args) => {
+            with_client(&args.remote, async |client| number_import::run(&client, &args).await)
         }
         NumbersCommand::Report(remote) => list(&remote, "/v1/reports/inventory", &[], usize::MAX, SHARE),
         NumbersCommand::Search { of, prefix } => with_client(&of.remote, async |client| {

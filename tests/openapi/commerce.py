@@ -28,6 +28,7 @@ def orders(api: Api) -> None:
     api.call("post_tenants_tenant_orders_id_cancel", TENANT, order, undo=True)
     assert api.items("get_inventory", state="aging", prefix=number)
     api.call("post_inventory_number_end_aging", number)
+    assert api.call("post_inventory", body=b"DID\n+441632960900\n", dry_run=True)["added"] == 1
 
 
 def plans_and_shipments(api: Api) -> None:

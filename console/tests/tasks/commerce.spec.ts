@@ -4,6 +4,19 @@ import { type Schemas, choose, expect, openPage, test, unique } from "../fixture
 const fill = (page: Page, name: string, text: string) => page.getByRole("textbox", { name, exact: true }).fill(text);
 const press = (scope: Page | Locator, name: string) => scope.getByRole("button", { name, exact: true }).click();
 
+test("an operator imports a list of DIDs", async ({ page, api, logIn }) => {
+  const buffer = Buffer.from("DDI,Town\n0113 496 0900 - 0909,Leeds\n");
+  await logIn("operator", { path: "/inventory?tab=ranges" });
+  await page.getByRole("button", { name: "Import numbers" }).click();
+  await page.locator("input[type=file]").setInputFiles({ name: "dids.csv", mimeType: "text/csv", buffer });
+  await page.getByRole("textbox", { name: "Columns" }).fill("country=44");
+  await page.getByRole("button", { name: "Read again" }).click();
+  await expect(page.getByRole("table", { name: "First new ranges" })).toContainText("Leeds");
+  await page.getByRole("button", { name: "Add 10 numbers" }).click();
+  await expect(page.getByRole("table", { name: "Number ranges" })).toContainText("did-441134960900");
+  await api.delete("/v1/number-ranges/did-441134960900");
+});
+
 test("an operator puts a range on sale", async ({ page, api, makeTenant, logIn }) => {
   const [name, block] = [unique("london"), `+4420${String(Math.random()).slice(2, 8)}`];
   await logIn("operator", { path: "/inventory?tab=ranges" });

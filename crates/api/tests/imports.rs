@@ -1,4 +1,4 @@
-//! Tests the imports of rate sheets and of lists of phones. The crate `tandem-sheets` tests the file formats.
+//! Tests the imports of rate sheets, phones and DIDs. The crate `tandem-sheets` tests the file formats.
 
 use crate::node::{Node, Reply};
 use serde_json::{Value, json};
@@ -29,8 +29,8 @@ async fn count(node: &Node, path: &str) -> usize {
 async fn a_rate_sheet_creates_a_version_for_each_date_and_its_mapping_is_saved() {
     let node = Node::start().await;
     apply_deck(&node, json!({"name": "carrier", "currency": "GBP"})).await;
-    let sheet = "Prices\nCode;Tariff A;Valid from\n33;0,014;2024-03-01\n33;0,019;2061-01-01\n";
-    assert!(post(&node, VERSIONS, sheet).await.text.contains("cannot find the per_minute column"));
+    let sheet = "Prices\nCode;Tariff A;Valid from;Tariff B\n33;0,014;2024-03-01;0\n33;0,019;2061-01-01;0,0\n";
+    assert!(post(&node, VERSIONS, sheet).await.text.contains("both match per_minute"));
 
     let path = format!("{VERSIONS}?map=per_minute%3DTariff%20A&save_map=true&since=2060-01-01T00:00:00Z");
     let preview = post(&node, &format!("{path}&dry_run=true"), sheet).await.body;
@@ -162,5 +162,37 @@ async fn an_import_of_contacts_undoes_no_concurrent_change() {
     for contact in import_beside_patches(&node, (book, &file("+447700900")), &rows, patch).await {
         assert!(contact.contains("+441134960000"), "{contact}");
     }
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_list_of_dids_adds_the_numbers_that_no_range_has() {
+    let node = Node::start().await;
+    let held = json!({"name": "did-442079460100", "first": "+442079460102", "last": "+442079460103"});
+    let applied = node
+        .request("POST", "/v1/config", &node.operator, Some(&json!({"number_ranges": [held]})), &[])
+        .await;
+    assert_eq!(applied.status, 200, "{}", applied.text);
+    let list = "DDI,Town,Rental (GBP)\n020 7946 0100 - 0104,London,0.10\n02079460105,London,0.10\n";
+    post(&node, "/v1/inventory", list).await.assert_problem(422, "--map country=44");
+    let path = "/v1/inventory?map=country%3D44";
+    post(&node, &format!("{path}&supplier=nobody"), list).await.assert_problem(404, "nobody");
+
+    let preview = post(&node, &format!("{path}&dry_run=true"), list).await.body;
+    assert_eq!([&preview["added"], &preview["known"], &preview["range_count"]], [4, 2, 2], "{preview}");
+    assert_eq!(count(&node, "/v1/inventory").await, 2);
+    assert_eq!(post(&node, path, list).await.body, preview);
+    let inventory = node.get("/v1/inventory?state=available").await;
+    assert_eq!(
+        inventory.column("range")[1..5],
+        ["did-442079460100-2", "did-442079460100", "did-442079460100", "did-442079460104"]
+    );
+    assert_eq!(
+        (inventory.column("number").len(), &inventory.body["items"][5]["monthly_cost"]),
+        (6, &json!("0.10"))
+    );
+
+    let again = post(&node, path, list).await.body;
+    assert_eq!([&again["added"], &again["known"]], [0, 6], "{again}");
     node.stop().await;
 }

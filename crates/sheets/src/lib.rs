@@ -1,5 +1,5 @@
 //! Reads the tables that users import: carriers' rate sheets and CDRs, dealers' lists of phones, [`people`],
-//! [`contacts`], and [`bank`] statements.
+//! [`contacts`], [`dids`], and [`bank`] statements.
 //!
 //! An import has three steps. `table` turns a CSV, XLSX or ZIP file into rows of text. `layout` finds the header, the
 //! title and footer lines, and the meaning of each column: by a known header, or else as `judge` finds it in the cells.
@@ -11,6 +11,7 @@ pub mod carrier_cdrs;
 mod cells;
 pub mod contacts;
 mod decimal;
+pub mod dids;
 mod errors;
 mod judge;
 mod layout;

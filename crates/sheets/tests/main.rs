@@ -3,6 +3,7 @@
 
 mod bank;
 mod bank_formats;
+mod dids;
 mod formats;
 mod fuzz;
 mod judged;

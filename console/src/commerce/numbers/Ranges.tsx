@@ -6,6 +6,7 @@ import { FieldRow, MoneyField, NumberField, PickerField, SelectField, TextField,
 import { formatMoney, formatNumber, formatPhone, plural, toE164 } from "../../kit";
 import { ResourceTable } from "../../system/ResourceTable";
 import { NameField, agingError } from "../fields";
+import { RangesImport } from "./RangesImport";
 
 type Range = Schemas["NumberRange"];
 
@@ -107,6 +108,8 @@ export function Ranges() {
       }
       removal="Its free numbers can no longer be ordered. Customers keep the numbers that they have."
       fields={(range, isNew) => <Fields range={range} isNew={isNew} />}
-    />
+    >
+      <RangesImport />
+    </ResourceTable>
   );
 }

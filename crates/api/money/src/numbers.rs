@@ -1,6 +1,7 @@
 //! DIDs: the inventory, porting and emergency settings.
 
 pub(crate) mod emergency;
+pub(crate) mod import;
 pub(crate) mod inventory;
 pub(crate) mod ports;
 
@@ -8,6 +9,7 @@ use tandem_api_core::route_table::RouteTable;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     emergency::add_to(table);
+    import::add_to(table);
     inventory::add_to(table);
     ports::add_to(table);
 }

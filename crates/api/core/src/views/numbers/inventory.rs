@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tandem_state::State;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::{InventoryEntry, NumberState};
+use tandem_state::config::NumberRange;
+use tandem_state::{Message, State};
 use utoipa::ToSchema;
 
 use crate::time::rfc3339;
-use crate::views::non_empty;
+use crate::views::{ImportColumnView, non_empty};
 
 /// A number of the provider's inventory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -190,4 +191,23 @@ pub struct NumberRequirementsView {
     pub number: String,
     /// Requirements. The questions to answer in the order. A number in stock has none.
     pub items: Vec<tandem_billing::offers::Requirement>,
+}
+
+/// The result of an import of DIDs, or of its dry run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NumberImportView {
+    /// Added. The numbers that are new in the inventory. Example: `100`.
+    pub added: u64,
+    /// Known. The numbers that a range had already. Example: `0`.
+    pub known: u64,
+    /// Range count. The number of new ranges. Example: `1`.
+    pub range_count: usize,
+    /// Ranges. The first 1,000 new ranges.
+    pub ranges: Vec<NumberRange>,
+    /// Columns. How each column of the file was understood.
+    pub columns: Vec<ImportColumnView>,
+    /// Notes. The lines that were left out, and the assumptions that were made.
+    pub notes: Vec<String>,
+    /// Notes with codes. The same notes, each with its code and parameters.
+    pub note_messages: Vec<Message>,
 }
