@@ -211,7 +211,7 @@ pub(crate) enum BankCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct StatementArgs {
-    /// A CAMT.053, CSV or XLSX file, or a ZIP archive
+    /// A CAMT.053, OFX, MT940, CSV or XLSX file, or a ZIP archive
     pub(crate) file: PathBuf,
     /// Show what the import would do, and book nothing
     #[arg(long)]

@@ -169,7 +169,7 @@ pub(crate) struct ImportArgs {
     /// Map a field to a column's header or number; may be repeated. Fields: prefix, country_code, area_code, npa, nxx,
     /// name, origin, jurisdiction, per_minute, interstate, intrastate, indeterminate, eea, new_rate, old_rate, connect,
     /// increments, first_s, next_s, minimum, off_peak, class, barred, currency, since, until, status, change, ignore.
-    /// Options: unit, dates, callers, group, sheet, file, encoding, struck, thousands, default_increments,
+    /// Options: unit, dates, country, callers, group, sheet, file, encoding, struck, thousands, default_increments,
     /// default_connect, default_minimum, default_since. If omitted, the deck's saved mapping applies
     #[arg(long, value_name = "FIELD=HEADER")]
     pub(crate) map: Vec<String>,

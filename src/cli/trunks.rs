@@ -44,9 +44,9 @@ pub(crate) struct ReconcileArgs {
     pub(crate) trunk: String,
     /// The carrier's CDRs as CSV, XLSX or ZIP
     pub(crate) file: PathBuf,
-    /// Map a field to a column's header or number, or set an option. Fields: to, start, date, seconds, minutes,
-    /// milliseconds, price, currency, status, call_id, ignore. Options: country, strip, unit, decimal, dates, answered,
-    /// unanswered, skip, sheet, file, encoding
+    /// Map a field to a column's header or number, or set an option. Fields: to, start, date, end, zone, seconds,
+    /// minutes, milliseconds, price, currency, status, direction, call_id, ignore. Options: country, strip, unit,
+    /// decimal, dates, answered, unanswered, inbound, outbound, skip, sheet, file, encoding
     #[arg(long, value_name = "FIELD=HEADER")]
     pub(crate) map: Vec<String>,
     /// Remember the mapping for the trunk's later files; without --map, forget it

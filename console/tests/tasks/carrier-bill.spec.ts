@@ -1,10 +1,10 @@
 import { expect, test, unique } from "../fixtures";
 import { LOOPBACK } from "./sipp";
 
-/** Tandem does not recognise the header of the numbers. The trunk has carried no calls. */
-const BILL = `Connect time,Rufziel,Duration,Cost
-2026-11-22 13:00:05,442079460000,65,0.50
-2026-11-22 13:10:00,493012345678,120,1.25
+/** Either column can have the called numbers. The trunk has carried no calls. */
+const BILL = `Connect time,Anschluss,Nummer,Duration,Cost
+2026-11-22 13:00:05,441614960000,442079460000,65,0.50
+2026-11-22 13:10:00,441614960001,493012345678,120,1.25
 `;
 
 test("an operator finds the calls that only the carrier's bill has", async ({ page, api, logIn }) => {
@@ -18,7 +18,7 @@ test("an operator finds the calls that only the carrier's bill has", async ({ pa
     await page.getByRole("button", { name: "Compare" }).click();
     await expect(page.getByText("Use the setting “Called number”.")).toBeVisible();
 
-    await page.getByRole("textbox", { name: "Called number" }).fill("Rufziel");
+    await page.getByRole("textbox", { name: "Called number" }).fill("Nummer");
     await page.getByRole("checkbox", { name: "Remember these settings" }).check();
     await page.getByRole("button", { name: "Compare" }).click();
     await expect(page.getByRole("group", { name: "Only at the carrier" })).toContainText("2");

@@ -99,7 +99,7 @@ test("an operator imports a rate sheet, browses its rates and withdraws it", asy
   await page.getByRole("button", { name: "Choose file" }).click();
   await (await chooser).setFiles({ name: "january.csv", mimeType: "text/csv", buffer: Buffer.from(SHEET) });
   await page.getByRole("button", { name: "Continue" }).click();
-  await expect(page.getByText("Cannot find the price per minute column")).toBeVisible();
+  await expect(page.getByRole("button", { name: "Use the proposed mapping" })).toBeVisible();
   await choose(page, "Read Wholesale A as", "Price per minute");
   await page.getByRole("button", { name: "Skip “Tax”" }).click();
   await page.getByRole("checkbox", { name: "Remember this mapping" }).check();

@@ -121,18 +121,19 @@ async fn a_reconciliation_may_take_longer_than_other_requests() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_saved_mapping_reads_the_trunks_later_files_until_it_is_forgotten() {
     let (node, cdrs) = with_calls().await;
-    let file = file(&cdrs).replace("Called number", "Ziel");
+    // The header speaks against called numbers, so only a mapping reads them.
+    let file = file(&cdrs).replace("Called number", "Source");
     let status = async |trunk: &str, query: &str| node.reconcile(trunk, query, &file).await.status;
     assert_eq!(
         status("north", "map=to%3DNothing&save_map=true").await,
         422,
         "a refused mapping is not saved"
     );
-    assert_eq!(status("north", "map=to%3DZiel&save_map=true").await, 200);
+    assert_eq!(status("north", "map=to%3DSource&save_map=true").await, 200);
     let later = node.reconcile("north", "", &file).await;
-    assert!(later.text.contains("the saved mapping applies: to=Ziel"), "{}", later.text);
+    assert!(later.text.contains("the saved mapping applies: to=Source"), "{}", later.text);
     assert_eq!(status("south", "").await, 422);
-    assert_eq!(node.reconcile("north", "save_map=true", &file.replace("Ziel", "To")).await.status, 200);
+    assert_eq!(node.reconcile("north", "save_map=true", &file.replace("Source", "To")).await.status, 200);
     assert_eq!(status("north", "").await, 422);
     node.stop().await;
 }

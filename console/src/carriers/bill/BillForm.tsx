@@ -18,12 +18,15 @@ export const FIELDS: Record<string, string> = {
   to: "Called number",
   start: "Start or answer time",
   date: "Date",
+  end: "End time",
+  zone: "Time zone of each call",
   seconds: "Seconds",
   minutes: "Minutes",
   milliseconds: "Milliseconds",
   price: "Price",
   currency: "Currency",
   status: "Call status",
+  direction: "Direction",
   call_id: "SIP Call-ID",
 };
 
@@ -40,6 +43,8 @@ const LISTS = [
   { name: "skip", label: "Rows to leave out", example: "Type:SMS" },
   { name: "answered", label: "Statuses of answered calls", example: "Done" },
   { name: "unanswered", label: "Statuses of unanswered calls", example: "Lost" },
+  { name: "inbound", label: "Words for inbound calls", example: "Rx" },
+  { name: "outbound", label: "Words for outbound calls", example: "Tx" },
 ];
 
 interface Props {
@@ -130,7 +135,7 @@ export function ColumnsForm({ bill: { pairs, savesMap }, onChange }: Props) {
     />
   );
   return (
-    <Section title="Columns" description="Tandem recognises the usual headers. Otherwise, enter a header or a number.">
+    <Section title="Columns" description="Tandem finds them by itself. To choose one, enter its header or number.">
       <SimpleGrid cols={GRID}>
         {Object.entries(FIELDS).map(([name, label]) => text(name, label, "Detect automatically"))}
         {OPTIONS.map(({ name, label, example }) => text(name, label, example))}
@@ -159,7 +164,8 @@ const ADVICE: Record<string, string> = {
 /** A server's message as a sentence, with the form's labels in place of command-line flags. */
 export function inWords(message: Message): string {
   const text = withoutAdvice(message);
-  const labels = new Set(answersOf(message).flatMap((settings) => settings.flatMap(([name]) => ADVICE[name] ?? [])));
+  const answers = message.code === "proposed_mapping" ? [] : answersOf(message);
+  const labels = new Set(answers.flatMap((settings) => settings.flatMap(([name]) => ADVICE[name] ?? [])));
   const advice = [...labels].map((label) => `the setting “${label}”`).join(" or ");
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.${advice && ` Use ${advice}.`}`;
 }

@@ -4,7 +4,7 @@ import type { Message } from "../../api";
 import { t } from "../../i18n";
 import { Section, SimpleTable } from "../../kit";
 import { FIELDS, IGNORE, type Pair, type SheetColumn, refersTo, withColumn, withPair } from "./mapping";
-import { fixesOf, inWords } from "./messages";
+import { fixesOf, inWords, isProposal } from "./messages";
 import { ReadingOptions } from "./ReadingOptions";
 import type { ImportJob, Reading } from "./useImport";
 
@@ -17,7 +17,7 @@ const titleOf = ({ header, number }: SheetColumn) => header || t("Column {number
 
 function Problems({ problems, onFix }: { problems: Message[]; onFix: (pairs: Pair[]) => void }) {
   const title = t("{count, plural, one {# problem prevents} other {# problems prevent}} the import", {
-    count: problems.length,
+    count: problems.filter((problem) => !isProposal(problem)).length,
   });
   return (
     <Alert color="red" icon={<CircleAlert size={18} />} title={title}>

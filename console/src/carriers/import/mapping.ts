@@ -60,6 +60,7 @@ export const TEXTS: Record<string, { label: string; example: string }> = {
   default_connect: { label: t("Default connection fee"), example: "0.05" },
   default_minimum: { label: t("Default minimum charge"), example: "0.10" },
   default_since: { label: t("Default effective date"), example: "2030-01-31" },
+  country: { label: t("Calling code of national prefixes"), example: "44" },
   callers: { label: t("Callers' prefix"), example: "44" },
   group: { label: t("Group of origins"), example: t("Zone 1: 33 49") },
   sheet: { label: t("Worksheet"), example: t("Prices") },

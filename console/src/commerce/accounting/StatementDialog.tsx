@@ -95,10 +95,12 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
       <Stack>
         <FileInput
           label={t("File")}
-          description={t("CAMT.053, CSV, XLSX or ZIP. Transfers of earlier imports are skipped, so files may overlap.")}
+          description={t(
+            "CAMT.053, OFX, MT940, CSV, XLSX or ZIP. Transfers of earlier imports are skipped, so files may overlap.",
+          )}
           placeholder={t("Choose a file")}
           leftSection={<Upload size={15} />}
-          accept=".xml,.csv,.txt,.xlsx,.zip"
+          accept=".xml,.ofx,.qfx,.sta,.mt940,.940,.swi,.csv,.txt,.xlsx,.zip"
           value={file}
           onChange={check}
         />

@@ -29,6 +29,7 @@ export interface ParamNames {
   bad_street: never;
   bad_value: "example" | "value";
   bad_word: "least" | "most";
+  balances_disagree: never;
   barred: "from";
   barred_by_rule: "from" | "rule";
   being_ported: "number";
@@ -45,6 +46,7 @@ export interface ParamNames {
   can_park: "by" | "slot";
   cannot_receive_sms: never;
   card_being_charged: never;
+  cents_suspected: never;
   changed_since: "path";
   check_clock: never;
   check_line: never;
@@ -62,9 +64,11 @@ export interface ParamNames {
   codecs_refused: "codecs";
   codes_collide: "code" | "other";
   column_mapped_twice: "label";
+  commas_kept: never;
   condition_ignored: "name";
   continues_in: "kind" | "name";
   control_character: never;
+  country_assumed: "country";
   credit: "left";
   credit_capped: "left";
   credit_short: "amount" | "currency";
@@ -115,6 +119,7 @@ export interface ParamNames {
   holiday: "date" | "name";
   holidays_run_out: "year";
   hot_desking: "guest" | "phone";
+  impossible_numbers: never;
   incompatible: never;
   invalid: never;
   invalid_left_out: never;
@@ -123,6 +128,7 @@ export interface ParamNames {
   jitter: "milliseconds" | "percent";
   joins: "name";
   joins_conference: never;
+  judged_columns: "columns";
   lacks_plus: "dialled";
   leaves_queue: "queue";
   leaves_voicemail: "mailbox";
@@ -144,6 +150,7 @@ export interface ParamNames {
   names_deleted: "kind" | "name";
   names_foreign_did: "number";
   nat_rebinding: "address" | "other";
+  national_codes: "label";
   national_number: never;
   needs_contact_name: never;
   needs_default: never;
@@ -163,6 +170,7 @@ export interface ParamNames {
   no_account: never;
   no_card_payments: never;
   no_contacts: never;
+  no_currency: never;
   no_desk_phone: never;
   no_details_on_probation: "email";
   no_did: never;
@@ -181,7 +189,9 @@ export interface ParamNames {
   no_resource: "kind" | "name";
   no_rows: never;
   no_rtp: "seconds";
+  no_texts: never;
   nobody_rings: never;
+  not_a_block: never;
   not_a_key: never;
   not_a_member: never;
   not_a_staying_number: never;
@@ -210,6 +220,7 @@ export interface ParamNames {
   only_own_extension: never;
   opted_out: never;
   order_completed: never;
+  other_direction: never;
   other_prices: "name";
   out_of_range: "least" | "most";
   out_of_stock: "name";
@@ -232,8 +243,10 @@ export interface ParamNames {
   presents: "is_withheld" | "number";
   presses: "digit";
   price: "connect" | "currency" | "increments" | "minimum" | "name" | "per_minute" | "prefix";
+  price_jumps: "factor";
   prices_not_compared: never;
   private_sdp_address: "address" | "other" | "seconds";
+  proposed_mapping: "columns" | "rows";
   query_in_url: never;
   queue_full: never;
   queue_staffed: never;
@@ -259,6 +272,7 @@ export interface ParamNames {
   select_suite: "suite";
   setting_changes: never;
   shared_network: "first" | "network" | "second";
+  shifted_rows: "lines";
   signs_contradicted: never;
   sip_alg: never;
   skipped: "number" | "reason";
@@ -302,8 +316,10 @@ export interface ParamNames {
   unknown_number: "number";
   unknown_outcome: "outcome";
   unknown_word: never;
+  unpriced_calls: never;
   unprintable: "value";
   unread_column: "at_line" | "label" | "value";
+  unread_debits: "count";
   unread_terms: never;
   unset_variable: "variable";
   unsignalled_rtp_source: "address" | "seconds";

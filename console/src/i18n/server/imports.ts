@@ -1,8 +1,41 @@
 import { t } from "..";
 import { type Wordings, quoted, valueText } from "./reword";
 
-/** The notes and faults of an import of people, phones or contacts. */
+/** The notes and questions that a rate sheet can get too. */
+export const SHEET_NOTES = {
+  proposed_mapping: ({ columns, rows }) =>
+    t("Proposed mapping: {columns}. First rows, by line: {rows}", { columns, rows }),
+  judged_columns: ({ columns }) => t("These columns are recognised by their cells: {columns}", { columns }),
+  commas_kept: (_, params) =>
+    t("A comma before a space is read as text in these lines: {examples}", { examples: valueText(params.examples) }),
+  national_codes: ({ label }) => t("The column {label} may hold national prefixes, without their country.", { label }),
+  country_assumed: ({ country }) => t("National numbers are read with the calling code {country}.", { country }),
+  impossible_numbers: (_, params) =>
+    t("No numbering plan has these: {examples}", { examples: valueText(params.examples) }),
+  price_jumps: ({ factor }, params) =>
+    t("Prices change by a factor of {factor} or more: {examples}", { factor, examples: valueText(params.examples) }),
+  cents_suspected: () => t("Most prices are about 100 times those of the deck, so they may be in cents."),
+} satisfies Wordings;
+
+/** The notes and faults of an import. */
 export const IMPORT_NOTES = {
+  ...SHEET_NOTES,
+  shifted_rows: ({ lines }) =>
+    t("These lines are longer or shorter than the header, so their cells may be shifted: {lines}", { lines }),
+  not_a_block: () => t("This does not end a block of consecutive numbers."),
+  no_currency: () => t("The currency of this amount is unclear. Enter it."),
+  no_texts: () => t("No transfer has a text, so none can match an invoice."),
+  unread_debits: ({ count }) => t("Outgoing transactions that cannot be read: {count}", { count }),
+  balances_disagree: (_, params) =>
+    t("The transactions miss the closing balance by: {examples}", { examples: valueText(params.examples) }),
+  other_direction: (_, params) =>
+    t("Calls of the other direction are left out, in these lines: {examples}", {
+      examples: valueText(params.examples),
+    }),
+  unpriced_calls: (_, params) =>
+    t("Calls without a price are compared by their seconds, in these lines: {examples}", {
+      examples: valueText(params.examples),
+    }),
   not_joined: ({ name }) => t("Does not join {name}, which does not exist.", { name }),
   joins: ({ name }) => t("Joins {name}.", { name }),
   repeated_row: () => t("This is also in an earlier row."),
