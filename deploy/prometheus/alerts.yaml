@@ -377,6 +377,13 @@ groups:
         annotations:
           summary: "Balances, invoices, ledger and CDRs do not agree"
           runbook: deploy/runbooks/books-differ.md
+      - alert: TandemBankDiffers
+        expr: max(tandem_alerts{job="tandem", kind="bank_differs"}) > 0
+        for: 15s
+        labels: {severity: ticket, kind: bank_differs}
+        annotations:
+          summary: "A bank account's balance in the books differs from its statement"
+          runbook: deploy/runbooks/books-differ.md
       - alert: TandemTwoForks
         expr: max(tandem_alerts{job="tandem", kind="cluster_forked"}) > 0
         for: 15s

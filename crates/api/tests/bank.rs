@@ -155,6 +155,17 @@ impl Books {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_line_whose_text_has_grown_by_a_column_is_known() {
+    let books = Books::start().await;
+    books.line(5, "B T Holdings,order 1,120.00").await;
+    books.import("", &[(5, "B T Holdings,order 1 phones,120.00")]).await;
+    books.assert_on(5, &[(BANK, "120.00"), (SUSPENSE, "-120.00")]).await;
+    books.import("", &[(5, "B T Holdings,order 12,120.00")]).await;
+    books.assert_on(5, &[(BANK, "240.00"), (SUSPENSE, "-240.00")]).await;
+    books.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_wrong_assignment_is_corrected_on_its_own_day_and_the_bank_does_not_change() {
     let books = Books::start().await;
     let line = books.line(20, "B T Holdings,phones,120.00").await;
@@ -375,8 +386,8 @@ async fn a_period_between_instants_has_the_lines_that_were_imported_in_it() {
         [format!("{BANK} 1.00"), format!("{SUSPENSE} -1.00")]
     );
     let later = books.0.get(&format!("/v1/journal?since={cut}")).await;
-    assert_eq!(later.column("kind"), ["brought_forward", "brought_forward", "bank_line"]);
-    assert_eq!(later.column("amount"), ["1.00", "1.00", "2.00"]);
+    assert_eq!(later.column("kind"), ["bank_line"]);
+    assert_eq!(later.column("amount"), ["2.00"]);
     books.stop().await;
 }
 

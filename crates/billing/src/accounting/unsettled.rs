@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 /// An account without a line for this many days is no longer in use.
 const DORMANT_DAYS: i64 = 100;
 
-/// What is unsettled.
+/// The kind of an unsettled item.
 ///
 /// - `balance_differs`: a bank account's books differ from its statement. The amount is what the books lack.
 /// - `statement_ends_early`: a bank account's statements end on the date, before the period does.

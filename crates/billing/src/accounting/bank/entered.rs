@@ -129,7 +129,7 @@ impl<'a> Entered<'a> {
         lines.filter_map(|(key, line)| Some((key.clone(), link(key, line)?))).collect()
     }
 
-    /// What a line is that staff ignore.
+    /// The purpose of a line that staff ignore.
     pub fn purpose_of_ignored(mut self, key: &TransferKey, line: &BankTransfer) -> Purpose {
         let (is_outgoing, credit) = (is_outgoing(key), &line.credit);
         if let Some(known) = line.purpose.clone().or_else(|| self.take(is_outgoing, credit)) {

@@ -203,16 +203,21 @@ impl<'a> Pairs<'a> {
     fn of(new: Vec<BankCredit>, lacking: Vec<Stored<'a>>, by_amount: bool) -> Pairs<'a> {
         let mut pairs = Pairs { known: Vec::new(), new, lacking };
         // The closest likeness goes first, so that a weaker one does not take another line's partner.
-        for likeness in [(true, true), (true, false), (false, true)]
-            .into_iter()
-            .chain(by_amount.then_some((false, false)))
-        {
-            pairs.pair(likeness);
+        for likeness in [(true, true), (true, false), (false, true)] {
+            pairs.pair(likeness, |_, _| true);
         }
+        // Another export, or another release, can have more columns in the text.
+        pairs.pair((false, false), |known, new| {
+            by_amount || new.text.strip_prefix(known.text.as_str()).is_some_and(|more| more.starts_with(' '))
+        });
         pairs
     }
 
-    fn pair(&mut self, (by_reference, by_text): (bool, bool)) {
+    fn pair(
+        &mut self,
+        (by_reference, by_text): (bool, bool),
+        fits: impl Fn(&BankCredit, &BankCredit) -> bool,
+    ) {
         let key = |credit: &BankCredit| {
             let reference = if by_reference { credit.reference.clone() } else { String::new() };
             let text = if by_text { plain(&credit.text) } else { String::new() };
@@ -225,7 +230,9 @@ impl<'a> Pairs<'a> {
         for credit in std::mem::take(&mut self.new) {
             let is_comparable = by_text || !by_reference || !credit.reference.is_empty();
             let partner = alike.get_mut(&key(&credit)).filter(|_| is_comparable).and_then(|candidates| {
-                let at = candidates.iter().position(|(_, known)| can_be_same(&known.credit, &credit))?;
+                let at = candidates.iter().position(|(_, known)| {
+                    can_be_same(&known.credit, &credit) && fits(&known.credit, &credit)
+                })?;
                 Some(candidates.remove(at))
             });
             match partner {

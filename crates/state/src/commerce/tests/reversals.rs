@@ -7,12 +7,12 @@ use crate::config::Invoice;
 /// Acme has an invoice of which 10.00 are unpaid.
 fn owing() -> (Shop, String) {
     let mut shop = Shop::open();
-    shop.order(ACME, &[product("office")]).unwrap();
+    shop.state.common.apply_version = 7;
+    shop.order(ACME, &[OrderLine { plan: "office".into(), ..OrderLine::default() }]).unwrap();
     shop.end_month();
     shop.invoice(ACME);
     shop.end_month();
     let number = shop.invoice(ACME);
-    shop.state.common.apply_version = 7;
     assert_eq!(open(&shop), "10.00");
     (shop, number)
 }

@@ -24,8 +24,8 @@ const WITHOUT_TENANT: [(&str, &str); 4] = [
     (
         "Trunks::health Billing::provider_spend Trunks::registered_flows Trunks::recent_calls \
          Trunks::tests Sms::seen Sms::early_receipts AlertLog::records AlertLog::silences \
-         AlertLog::thresholds",
-        "rows of the provider's trunks, currencies, gateways and alerts",
+         AlertLog::thresholds Commerce::bank_books",
+        "rows of the provider's trunks, currencies, gateways, bank accounts and alerts",
     ),
     (
         "Numbers::aging Billing::written_off ObjectStores::moved_files ObjectStores::contents \

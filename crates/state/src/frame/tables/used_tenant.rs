@@ -241,7 +241,6 @@ fn held_resources() -> Vec<AnyResource> {
         of::<Issuer>(json!({"name": "own", "reseller": "acme", "address": ["Acme Ltd"]})),
         of::<Trunk>(json!({"name": "own", "tenant": "acme", "proxy": "sip:pbx.example"})),
         of::<PaymentGateway>(gateway),
-        of::<BankAccount>(json!({"name": "own", "reseller": "acme", "currency": "GBP"})),
         of::<SignupPage>(page),
     ]
 }
@@ -300,7 +299,9 @@ pub(crate) fn use_everything(state: &mut State) -> Vec<crate::archive::ArchiveRe
     state.common.last_tenant = TenantId(ID.0 - 1);
     let terms = AccountSettings { rate_deck: "wholesale".into(), ..AccountSettings::default() };
     let acme = ConfigChange::tenant(Tenant { account: Some(Box::new(terms)), ..tenant("acme") });
-    let held = held_resources().into_iter().map(|one| ConfigChange::put("", one));
+    let bank = of::<BankAccount>(json!({"name": "own", "reseller": "acme", "currency": "GBP"}));
+    let bank = (state.common.apply_version >= 7).then_some(bank);
+    let held = held_resources().into_iter().chain(bank).map(|one| ConfigChange::put("", one));
     let own = own_resources().into_iter().map(|one| ConfigChange::put("acme", one));
     let changes = [acme].into_iter().chain(held).chain(own);
     let applied = Vec::from_iter(changes.map(|change| attempt(state, configure(vec![change]))));

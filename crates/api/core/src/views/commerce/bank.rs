@@ -26,7 +26,7 @@ pub(crate) enum BankTransferState {
     Ignored,
 }
 
-/// What a line is that becomes no payment.
+/// The purpose of a line that becomes no payment.
 ///
 /// - `entered`: money that staff have entered by hand.
 /// - `payout`: a payment gateway's payout.
@@ -83,7 +83,7 @@ pub struct BankTransferView {
     outgoing: bool,
     /// Account. The bank account in whose books the line is. Example: `"main"`.
     account: Option<String>,
-    /// Purpose. What the line is, if it has not become a new payment.
+    /// Purpose. The purpose of the line, if it has not become a new payment.
     purpose: Option<LinePurpose>,
     /// Gateway. For a payout, the gateway that has made it. Example: `"card"`.
     gateway: Option<String>,
@@ -272,7 +272,7 @@ pub struct AssignmentBody {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ClassificationBody {
-    /// Purpose. What the line is. Example: `"payout"`.
+    /// Purpose. The purpose of the line. Example: `"payout"`.
     pub purpose: LinePurpose,
     /// Gateway. For a payout. If omitted, it is the gateway for the line's currency. Example: `"card"`.
     pub gateway: Option<String>,

@@ -67,14 +67,14 @@ pub(crate) struct ClosingResultView {
     until: String,
     /// Unsettled items. The number of things in the period that are not settled. Example: `1`.
     unsettled_count: usize,
-    /// Unsettled. Up to 1,000 of them. What is settled after the closing counts on the first open day.
+    /// Unsettled. Up to 1,000 of them. An item that is settled after the closing counts on the first open day.
     unsettled: Vec<UnsettledView>,
 }
 
 /// Something in a period that is not settled.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct UnsettledView {
-    /// Kind. What is unsettled.
+    /// Kind. The reason why the item is unsettled.
     kind: UnsettledKind,
     /// Subject. The bank account, the month, or the ID of the transfer or payment. Example: `"2027-01-15-3"`.
     subject: String,
@@ -163,7 +163,8 @@ async fn close_books(
     let is_dry_run = body.dry_run || options.dry_run;
     let (seller, issuer) =
         (own_books(&session).unwrap_or(TenantId::PROVIDER), body.issuer.unwrap_or_default());
-    if !issuer.is_empty() && !is_concerned(&session, &issuer) {
+    let is_known = || !is_dry_run || session.view.find::<Issuer>(TenantId::PROVIDER, &issuer).is_some();
+    if !(issuer.is_empty() || (is_concerned(&session, &issuer) && is_known())) {
         return Err(Problem::not_found("no such issuer"));
     }
     let until: Day = body.until.parse().map_err(|why| Problem::invalid("until", format!("until {why}")))?;

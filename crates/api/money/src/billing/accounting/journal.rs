@@ -136,17 +136,19 @@ impl Request {
         failure.map_or(Ok((views, next_cursor)), |error| Err(Problem::unavailable(error)))
     }
 
-    /// Reads nothing until the tenants' items are used up. A summary has no balances.
+    /// Reads nothing until the tenants' items are used up. Only hledger's assertions need the banks' balances. In rows, a
+    /// program that sums the provider's money would take them for the period's.
     fn bank_items<'a>(
         &'a self,
         banks: &'a BankJournal<'_>,
         after: Option<Key>,
     ) -> impl Iterator<Item = Result<BankItem, String>> + 'a {
         std::iter::once(()).flat_map(move |()| {
-            let has_balances = !self.is_summary && !self.period.since.is_after(self.now.plus_ms(1));
+            let has_balances = self.format == JournalFormat::Ledger
+                && !self.is_summary
+                && !self.period.since.is_after(self.now.plus_ms(1));
             let forward = has_balances.then(|| banks.brought_forward(after)).flatten();
-            let is_asserted = has_balances && self.format == JournalFormat::Ledger;
-            let stated = is_asserted.then(|| banks.stated_balances(after)).flatten();
+            let stated = has_balances.then(|| banks.stated_balances(after)).flatten();
             forward.into_iter().chain(banks.items(after)).chain(stated.map(Ok))
         })
     }
