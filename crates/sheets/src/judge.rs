@@ -19,7 +19,7 @@ const JUDGED_BYTES_MAX: usize = 200;
 /// Tells whether a cell has a kind of value.
 pub(crate) type Test = fn(&str) -> bool;
 
-/// What shows that a column holds a field. Spaces separate the stems of words. A stem of up to three letters must be a
+/// The signs that a column holds a field. Spaces separate the stems of words. A stem of up to three letters must be a
 /// whole word, one of four a word's start or end, and a longer one any part. `end*` is a start, and `rate.` a word.
 #[derive(Clone, Copy)]
 pub(crate) struct Clue {

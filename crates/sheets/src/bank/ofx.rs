@@ -57,7 +57,7 @@ fn tags(mut rest: &str) -> impl Iterator<Item = (&str, &str)> {
     })
 }
 
-/// What a statement has, until its end.
+/// The values of a statement, until its end.
 #[derive(Default)]
 struct Account<'a> {
     own: Values<'a>,
