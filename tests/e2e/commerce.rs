@@ -2,6 +2,7 @@
 
 mod accounting;
 mod carrier_costs;
+mod contracts;
 mod credit;
 mod dunning;
 mod e_invoices;

@@ -128,6 +128,8 @@ def invoices(api: Api) -> None:
     api.call("post_tenants_tenant_invoices_number_credit_note_preview", TENANT, number, body=body)
     api.call("post_tenants_tenant_invoices_number_credit_notes", TENANT, number, body=body)
     api.call("post_invoices_number_acknowledge_fault", number)
+    api.call("post_tenants_tenant_charges", TENANT, body=api.example("ChargeBody", "product"))
+    assert api.call("post_tenants_tenant_invoices", TENANT)["number"] != number
     assert b"<Invoice" in api.call("get_tenants_tenant_invoices_number_ubl", TENANT, number).payload.read()
     api.call("post_tenants_tenant_quote", TENANT, body=api.example("QuoteBody", "items port"))
     api.call("post_closed_periods", body={"until": "2020-01-01"})

@@ -73,7 +73,8 @@ pub(crate) use charge::nearest_second;
 pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
 pub use claims::{Claims, Creditor, CreditorBalance, UnpaidSince};
 pub use contract::{
-    AgreedPrice, Charged, Contracts, DatedPrice, Discount, PriceNotice, Settlement, TermKind, TermLine,
+    AgreedPrice, Charged, Contracts, DatedPrice, Discount, PriceNotice, Returned, Settlement, TermKind,
+    TermLine,
 };
 pub use dating::DatedLink;
 pub use day::{Day, LocalDay, LocalDays};

@@ -68,7 +68,9 @@ impl Charges {
             for entry in page {
                 // A reversal comes before its charge, and neither becomes a line.
                 match entry.booking.as_ref().and_then(|booking| booking.reverses) {
-                    Some(charge) if entry.entry.amount > Money(0) => reversed.extend([charge]),
+                    Some(charge) if entry.entry.amount > Money(0) || charge >= period.coverage.first => {
+                        reversed.extend([charge])
+                    }
                     _ if reversed.remove(&entry.number) => {}
                     _ => charges.add(state, entry),
                 }

@@ -1,7 +1,9 @@
 //! The rest of an invoice's lines after credit notes and refunds, and the credit note that names some of them.
 
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{InvoicePart, LedgerSource, ReversedLine, ReversedSubject, UsageRest};
+use tandem_state::billing::{
+    ChargeKind, InvoicePart, LedgerSource, Returned, ReversedLine, ReversedSubject, UsageRest,
+};
 use tandem_state::config::{Invoice, Pricing};
 use tandem_state::{EntryKind, LedgerEntry, State};
 
@@ -45,6 +47,11 @@ fn subject_of(line: &Line) -> ReversedSubject {
     }
 }
 
+/// The credits for unused time of an invoice's fees in advance.
+fn returned<'a>(state: &'a State, invoice: &Invoice) -> &'a [Returned] {
+    state.billing.accounts().get(&invoice.tenant).map_or(&[], |one| one.contracts.returned(&invoice.number))
+}
+
 /// The refunds of an invoice's charges, oldest first, each with the number of credit notes that have followed it. It
 /// reads the ledger only back to the first.
 fn refunds_of(
@@ -52,7 +59,8 @@ fn refunds_of(
     source: &dyn LedgerSource,
     invoice: &Invoice,
 ) -> Result<Vec<(usize, LedgerEntry)>, String> {
-    let (mut unfound, mut before) = (state.billing.refunded(invoice), u64::MAX);
+    let unused: Money = returned(state, invoice).iter().map(|one| one.gross).sum();
+    let (mut unfound, mut before) = (state.billing.refunded(invoice).minus(unused), u64::MAX);
     let (mut later_notes, mut refunds) = (0, Vec::new());
     let last = invoice.coverage.as_ref().map_or(0, |coverage| coverage.last);
     while unfound > Money(0) && before > last.saturating_add(1) {
@@ -105,6 +113,10 @@ impl<'a> Remainder<'a> {
             rest.take_note(note);
         }
         refunds.for_each(|(_, refund)| rest.take_refund(&refund));
+        for one in returned(state, invoice) {
+            let percent = rest.percent_in_advance(one.product);
+            rest.take(&ReversedSubject::Advance, one.product, one.price, WHOLE.plus(percent));
+        }
         Ok(rest)
     }
 
@@ -158,17 +170,34 @@ impl<'a> Remainder<'a> {
         let subject = ReversedSubject::of_refund(&one.entry, charge);
         let gross = WHOLE.plus(booking.treatment.percent_on(product));
         let is_printed_net = self.original.pricing == Pricing::Net;
-        let mut rest = match (is_printed_net, booking.treatment.pricing) {
+        let amount = match (is_printed_net, booking.treatment.pricing) {
             (true, Pricing::Gross) => one.entry.amount.share(WHOLE, gross),
             _ => one.entry.amount,
         };
+        self.take(&subject, product, amount, gross);
+    }
+
+    /// The sum of the tax rates on the lines in advance of one kind.
+    fn percent_in_advance(&self, product: ChargeKind) -> Money {
+        let mut lines = self.original.lines.iter();
+        let line = lines.find(|line| line.kind == LineKind::Advance && line.product == Some(product));
         let rows = self.original.tax_lines();
+        line.into_iter()
+            .flat_map(|line| &line.taxes)
+            .filter_map(|row| rows.get(*row))
+            .map(|row| row.percent)
+            .sum()
+    }
+
+    /// Takes an amount, as the invoice prints it, from the lines of a subject. `gross` is 100 plus their tax rates.
+    fn take(&mut self, subject: &ReversedSubject, product: ChargeKind, mut rest: Money, gross: Money) {
+        let (rows, is_printed_net) = (self.original.tax_lines(), self.original.pricing == Pricing::Net);
         let own = self
             .original
             .lines
             .iter()
             .zip(&mut self.lines)
-            .filter(|(line, _)| subject_of(line).covers(&subject));
+            .filter(|(line, _)| subject_of(line).covers(subject));
         let (exact, others): (Vec<_>, Vec<_>) = own.partition(|(line, _)| line.product == Some(product));
         let own = if exact.is_empty() { others } else { exact };
         let count = own.len();

@@ -254,7 +254,8 @@ impl Statement {
     /// and the open amount of each. A credit pays the oldest first, so the balance brought forward is the newest.
     pub(super) fn keep_earlier_terms(&mut self, mut unpaid: Vec<(String, Money)>) {
         let places = self.total.places();
-        let mut rest = self.brought_forward.map_or(Money(0), Amount::value);
+        let mut rest =
+            self.brought_forward.map_or(Money(0), |all| all.value().min(self.balance_due().value()));
         unpaid.sort();
         for (due, open) in unpaid.into_iter().rev() {
             let part = Amount::rounded(open.min(rest), places);

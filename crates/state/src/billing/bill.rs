@@ -106,6 +106,8 @@ pub(crate) fn bill_month(
     let (tenant, month) = (bill.tenant, state.billing.take_billed_month(&state.common, bill)?);
     state.billing.book_closing_entries(&state.common, step, bill, &month)?;
     let issued = bill.files.as_ref().zip(bill.total);
+    let document = issued.map_or(("", None), |(files, _)| (files.number.as_str(), files.date));
+    state.billing.note_advances(&state.common, step, (tenant, &month), document);
     if let Some((files, total)) = issued {
         let invoice = Invoice { tenant, total, due: Some(files.due), ..invoice_of(month) };
         let claims = state.billing.claims_on(tenant);
@@ -160,7 +162,7 @@ pub(crate) fn issue_credit_note(
         return Err(invalid("amount", why));
     }
     let reseller = state.billing.claims_on(known.tenant).and_then(|claims| claims.owed_to(&known));
-    let Invoice { tenant, from, until, issuer, currency, .. } = known;
+    let Invoice { tenant, from, until, issuer, .. } = known;
     let creditor = Some(Creditor { issuer: issuer.clone(), reseller });
     let treatment = Some(Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() }));
     let facts =
@@ -191,21 +193,8 @@ pub(crate) fn issue_credit_note(
             (&facts, files.date),
         );
     }
-    let (part, whole) = if files.reversed.is_empty() { (amount, left) } else { credited_advance(files) };
-    let account = state.billing.accounts.get_mut(&tenant).filter(|_| part > Money(0));
-    let released =
-        account.map_or(Money(0), |account| account.contracts.credit(until, part, whole, &currency));
-    for (kind, credit) in [(EntryKind::Deferred, released), (EntryKind::Invoice, released.negated())] {
-        if !credit.is_zero() {
-            state.billing.append(
-                &state.common,
-                step,
-                tenant,
-                NewEntry::of(kind, credit, name.clone()),
-                facts.clone(),
-            );
-        }
-    }
+    let share = if files.reversed.is_empty() { (amount, left) } else { credited_advance(files) };
+    state.billing.credit_advance(&state.common, step, (tenant, invoice, &facts), share);
     state.use_dated_credit(step, tenant, (invoice, amount, files.date));
     Ok(())
 }

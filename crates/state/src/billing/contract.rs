@@ -1,5 +1,6 @@
 //! The terms on which monthly fees are sold: in advance, at dated or agreed prices, and with discounts (decision 0177).
 
+mod credits;
 mod discount;
 mod prepaid;
 mod prices;
@@ -10,6 +11,7 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+pub use self::credits::Returned;
 pub use self::discount::Discount;
 pub use self::prepaid::{Contracts, Settlement, TermKind, TermLine};
 pub use self::prices::{AgreedPrice, DatedPrice, PriceNotice};
@@ -21,10 +23,9 @@ use crate::ids::{ClusterTime, TenantId};
 const PERIODS: [u32; 4] = [1, 3, 6, 12];
 
 /// When a monthly fee is charged: `in_arrears` at the end of its month, or `in_advance` at the start of its period.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Charged {
-    #[default]
     #[n(1)]
     InArrears,
     #[n(2)]
@@ -33,14 +34,15 @@ pub enum Charged {
 
 impl Charged {
     /// The months that are paid in advance at a time, which are none for a fee in arrears.
-    pub fn months(self, period_months: Option<u32>) -> u32 {
-        if self == Charged::InAdvance { period_months.unwrap_or(1) } else { 0 }
+    pub fn months(charged: Option<Charged>, period_months: Option<u32>) -> u32 {
+        if charged == Some(Charged::InAdvance) { period_months.unwrap_or(1) } else { 0 }
     }
 
-    pub(crate) fn check(self, period_months: Option<u32>) -> Result<(), ValidationError> {
+    /// A stated `in_arrears` overrides a period, which an apply file leaves in place when it omits it.
+    pub(crate) fn check(charged: Option<Charged>, period_months: Option<u32>) -> Result<(), ValidationError> {
         let why = match period_months {
             Some(months) if !PERIODS.contains(&months) => reason!(OutOfRange, "must be 1, 3, 6 or 12"),
-            Some(2..) if self == Charged::InArrears => reason!(NotApplicable, "needs `charged: in_advance`"),
+            Some(2..) if charged.is_none() => reason!(NotApplicable, "needs `charged: in_advance`"),
             _ => return Ok(()),
         };
         Err(ValidationError::new("period_months", why))
@@ -54,10 +56,10 @@ impl Common {
         let product = || self.find::<Product>(TenantId::PROVIDER, &item.name);
         match item.kind {
             FeeKind::Plan | FeeKind::Extensions => {
-                plan().map_or(0, |one| one.charged.months(one.period_months))
+                plan().map_or(0, |one| Charged::months(one.charged, one.period_months))
             }
             FeeKind::Number | FeeKind::Addon => {
-                product().map_or(0, |one| one.charged.months(one.period_months))
+                product().map_or(0, |one| Charged::months(one.charged, one.period_months))
             }
             FeeKind::Surcharge => 0,
         }

@@ -386,9 +386,13 @@ impl Books {
         let of_call = corrects.as_ref().and_then(|charge| charge.call).map(|(kind, _)| kind);
         let product = product.or(of_call).or_else(|| entry.product());
         if let Some(kind) = product.filter(|_| treatment.is_invoiced()) {
-            match reverses.filter(|_| entry.amount > Money(0)) {
-                Some(_) => self.remove_charge(&treatment, kind, entry.amount),
-                None => self.add_charge(common, tenant, &treatment, kind, entry.amount.negated()),
+            match reverses {
+                Some(_) if entry.amount > Money(0) => self.remove_charge(&treatment, kind, entry.amount),
+                Some(credit) if self.is_running(credit) => {
+                    let currency = common.tenant(tenant).map_or("", |config| &config.currency);
+                    self.remove_credit(&treatment, kind, entry.amount.negated(), currency);
+                }
+                _ => self.add_charge(common, tenant, &treatment, kind, entry.amount.negated()),
             }
         }
         let creditor = creditor.unwrap_or_else(|| self.claims.creditor_of(&treatment.issuer));

@@ -70,6 +70,8 @@ crate::before_version! { 6:
 crate::before_version! { 7:
     /// A write-off stays, although its invoice is paid later.
     pub(super) fn keeps_bad_debts;
+    /// A new customer's plan misses a reseller's price that comes later in the same command.
+    pub(super) fn prices_plans_in_order;
 }
 
 /// Before 6, an account cannot open with more debt than its credit limit, as an exported one may have.

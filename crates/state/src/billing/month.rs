@@ -49,6 +49,21 @@ impl Billing {
         }
     }
 
+    /// Gives the plans that have begun just now the prices that later changes of the same command have set.
+    pub(crate) fn reprice_new_plans(&mut self, common: &Common, tenant: TenantId, now: ClusterTime) {
+        let Some(account) = self.accounts.get(&tenant).filter(|_| !legacy::prices_plans_in_order(common))
+        else {
+            return;
+        };
+        let mut all = account.subscriptions.clone();
+        for one in all.iter_mut().filter(|one| one.since == now && one.until.is_none()) {
+            one.monthly = self.plan_fee(common, tenant, &one.plan);
+        }
+        if let Some(account) = self.accounts.get_mut(&tenant) {
+            account.subscriptions = all;
+        }
+    }
+
     /// Whether the tenant's oldest closed month waits for its activation. A month that leaves nothing to book or to
     /// invoice does not, and neither does the last invoice of a tenant whose `invoices` an operator has removed.
     pub fn is_bill_held(&self, common: &Common, tenant: TenantId) -> bool {

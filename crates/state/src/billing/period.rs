@@ -220,6 +220,24 @@ impl Books {
         self.added_tax = self.added_tax.plus(added_tax);
     }
 
+    /// Takes a refund or a discount of this price out of the running period.
+    pub(super) fn remove_credit(
+        &mut self,
+        treatment: &Treatment,
+        kind: ChargeKind,
+        price: Money,
+        currency: &str,
+    ) {
+        let added_tax = treatment.added_tax(kind, price);
+        let sums = self.unbilled.entry(treatment.issuer.clone()).or_default();
+        let former = std::mem::take(&mut sums.refunds);
+        sums.refunds.add(former.prices.minus(price), former.added_tax.minus(added_tax), currency);
+        let credits = sums.refunds.payable.minus(former.payable);
+        *sums =
+            sums.plus(Unbilled { debits: price.plus(credits), credits, added_tax, ..Unbilled::default() });
+        self.added_tax = self.added_tax.plus(added_tax);
+    }
+
     /// Whether an entry is in the running period.
     pub(super) fn is_running(&self, entry: u64) -> bool {
         entry > self.closed_entries

@@ -89,8 +89,8 @@ pub struct Plan {
     /// Charged. `in_advance` puts the monthly fees on the invoice at the start of their period, and credits a part that
     /// stays unused. If omitted, it is `in_arrears`.
     #[n(16, since = 7)]
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub charged: Charged,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub charged: Option<Charged>,
     /// Billing period. The months that are charged in advance at a time: 1, 3, 6 or 12. If omitted, it is 1. Example: `3`.
     #[n(17, since = 7)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -119,7 +119,7 @@ impl Default for Plan {
             reseller_per_extension: Money(0),
             reseller: String::new(),
             base: String::new(),
-            charged: Charged::InArrears,
+            charged: None,
             period_months: None,
             prices: Vec::new(),
         }
@@ -237,7 +237,7 @@ impl Resource for Plan {
             ("reseller_monthly", self.reseller_monthly),
             ("reseller_per_extension", self.reseller_per_extension),
         ])?;
-        self.charged.check(self.period_months)?;
+        Charged::check(self.charged, self.period_months)?;
         DatedPrice::check(&self.prices)?;
         if self.free_minutes > FREE_MINUTES_MAX {
             return Err(ValidationError::new(

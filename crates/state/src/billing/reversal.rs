@@ -6,7 +6,7 @@ use tandem_callflow::reason;
 
 use super::ledger::Facts;
 use super::money::Money;
-use super::{Billing, Booking, Books, Creditor, EntryKind, LedgerEntry, NewEntry, legacy};
+use super::{Billing, Booking, Books, ChargeKind, Creditor, EntryKind, LedgerEntry, NewEntry, legacy};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_non_blank_len, truncate};
 use crate::commerce::payment::undo::{cancel_refund, cancel_transfer};
@@ -93,7 +93,18 @@ pub(super) fn reverse(
         (EntryKind::Charge | EntryKind::Refund, _) => {
             let facts = billing.facts_of_reversed_charge(common, one, &booking)?;
             billing.post(common, step, tenant, entry(EntryKind::Charge), facts);
-            if !is_credit {
+            if is_credit {
+                let uncovered = billing.debt(common, tenant).minus(billing.total_open(tenant));
+                let most =
+                    billing.with_added_tax(tenant, booking.product.unwrap_or(ChargeKind::OneTime), amount);
+                billing.reopen_invoices(
+                    common,
+                    tenant,
+                    uncovered.min(most.rounded_up(billing.account_currency(common, tenant))).max(Money(0)),
+                );
+                billing.end_early_settlements(common, tenant);
+                billing.follow_receivables(common, step, tenant, None);
+            } else {
                 state.use_refund(step, tenant);
             }
         }

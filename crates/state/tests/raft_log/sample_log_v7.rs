@@ -105,6 +105,25 @@ fn bank() -> Vec<Proposal> {
     commands.zip(970..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
 }
 
+/// A plan in advance with a dated price, and an account with a discount and a price of its own.
+fn contracts() -> Vec<Proposal> {
+    use serde_json::{from_value, json};
+    use tandem_state::config::{ConfigChange, Plan, RateDeck, Tenant};
+    let deck: RateDeck = from_value(json!({"name": "terms", "currency": "GBP"})).unwrap();
+    let plan: Plan =
+        from_value(json!({"name": "quarter", "currency": "GBP", "monthly": "20", "charged": "in_advance",
+        "period_months": 3, "prices": [{"from": "1970-03-01", "monthly": "22"}]}))
+        .unwrap();
+    let tenant: Tenant =
+        from_value(json!({"name": "bound", "domain": "bound.example", "currency": "GBP", "account": {
+        "rate_deck": "terms", "plans": ["quarter"], "prices": [{"plan": "quarter", "per_extension": "2"}],
+        "discounts": [{"percent": "10", "on": ["plan"], "from": "1970-01-01", "until": "1970-12-31"}]}}))
+        .unwrap();
+    let changes =
+        vec![ConfigChange::put("", deck), ConfigChange::put("", plan), ConfigChange::tenant(tenant)];
+    vec![node_proposal(1, 980, Command::Configure { changes })]
+}
+
 fn commands() -> Vec<Command> {
     let test = |action| IntegrationAction::TrunkTest("carrier".into(), Box::new(action)).into();
     let order = TestOrder { did: "+442079460199".into(), ..TestOrder::default() };
@@ -119,6 +138,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         at(2_900, call_centre()),
         at(2_950, phones()),
         at(2_970, bank()),
+        at(2_980, contracts()),
     ]);
     [genesis(), at(2_000, raise())].into_iter().chain(own).collect()
 }

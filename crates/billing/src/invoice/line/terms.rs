@@ -14,14 +14,16 @@ impl MonthLines<'_> {
         let mut groups: BTreeMap<_, Vec<&TermLine>> = BTreeMap::new();
         for one in self.month.settlement.iter().flat_map(|settlement| &settlement.lines) {
             let TermLine { kind, customer, item, first, last, amount, .. } = one;
-            let group = (*first, customer, *kind, item.kind, &item.name, *last, *amount < Money(0));
+            let group =
+                (*first, customer, *kind, item.kind, &item.name, *last, *amount < Money(0), &one.corrects);
             groups.entry(group).or_default().push(one);
         }
         groups.values().filter_map(|lines| self.term_line(lines)).collect()
     }
 
     fn term_line(&self, lines: &[&TermLine]) -> Option<Item> {
-        let (t, TermLine { kind, customer, item, first, last, .. }) = (self.t, *lines.first()?);
+        let (t, TermLine { kind, customer, item, first, last, treatment, corrects, .. }) =
+            (self.t, *lines.first()?);
         let sum = |of: fn(&TermLine) -> Money| lines.iter().map(|one| of(one)).sum::<Money>();
         let (amount, discount) = (sum(|one| one.amount), sum(|one| one.discount));
         let title = self.of_customer(customer, &self.title(item.kind, &item.name));
@@ -57,9 +59,12 @@ impl MonthLines<'_> {
             detail = format!("{detail}: {}", numbers.join(", "));
         }
         let quantity = lines.iter().map(|one| u64::from(one.units)).sum::<u64>().to_string();
-        Some(self.monthly(
-            Line { quantity, ..Line::new(line_kind, description, detail, amount) },
-            item.kind.product(),
-        ))
+        let corrects = (!corrects.is_empty()).then(|| corrects.clone());
+        if let Some(number) = &corrects {
+            detail = format!("{detail}. {}", t.tr_with("Corrects invoice {number}", &[("number", number)]));
+        }
+        let line = Line { quantity, corrects, ..Line::new(line_kind, description, detail, amount) };
+        let own = self.monthly(line, item.kind.product());
+        Some(Item { treatment: treatment.clone().unwrap_or(own.treatment), ..own })
     }
 }

@@ -2,6 +2,7 @@
 //! against what is prepaid, and charges the months ahead.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use tandem_encoding::Record;
 
@@ -21,34 +22,42 @@ type Prepayments = OrdMap<Key, Prepaid>;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Contracts {
     #[n(1)]
-    prepaid: Prepayments,
+    pub(super) prepaid: OrdMap<Key, Prepaid>,
     #[n(2)]
     pub(super) announced: Vec<PriceNotice>,
+    #[n(3)]
+    pub(super) returned: OrdMap<String, Vec<super::Returned>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-struct Prepaid {
+pub(super) struct Prepaid {
     #[n(1)]
     units: u32,
     /// The running month, and the rest of the period.
     #[n(2)]
-    months: Vec<PrepaidMonth>,
+    pub(super) months: Vec<PrepaidMonth>,
     /// The end of the month whose invoice has charged the period.
     #[n(3)]
-    charged: ClusterTime,
+    pub(super) charged: ClusterTime,
+    /// That invoice, once it is issued.
+    #[n(4)]
+    pub(super) invoice: String,
+    /// A credit has the taxes of the charge.
+    #[n(5)]
+    treatment: Arc<Treatment>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-struct PrepaidMonth {
+pub(super) struct PrepaidMonth {
     /// The price of one unit, less discounts.
     #[n(1)]
     price: Money,
     /// The amount that is charged for all units, and not credited.
     #[n(2)]
-    paid: Money,
+    pub(super) paid: Money,
     /// `paid` without tax, as it is booked as deferred revenue.
     #[n(3)]
-    deferred: Money,
+    pub(super) deferred: Money,
 }
 
 /// The effect of an account's terms on the invoice of one month.
@@ -103,6 +112,12 @@ pub struct TermLine {
     /// The discounts that are deducted in `amount`.
     #[n(8)]
     pub discount: Money,
+    /// For a credit of unused time: the taxes with which it was charged.
+    #[n(9)]
+    pub treatment: Option<Arc<Treatment>>,
+    /// For such a credit: the invoice that has charged it, or empty.
+    #[n(10)]
+    pub corrects: String,
 }
 
 fn count(number: impl TryInto<i64>) -> Money {
@@ -136,30 +151,6 @@ impl Contracts {
     /// Undoes a settlement whose month is not billed.
     pub(in crate::billing) fn undo(&mut self, settlement: &Settlement) {
         self.prepaid = settlement.former.clone();
-    }
-
-    /// A credit note has returned `part / whole` of the advance on the invoice for the month that ended at `charged`, so
-    /// that is not credited again if it stays unused. Returns the revenue that is no longer deferred.
-    pub(in crate::billing) fn credit(
-        &mut self,
-        charged: ClusterTime,
-        part: Money,
-        whole: Money,
-        currency: &str,
-    ) -> Money {
-        let (before, left) = (self.deferred(), |amount: Money| amount.minus(amount.share(part, whole)));
-        let own: Vec<Key> = self
-            .prepaid
-            .iter()
-            .filter(|(_, one)| one.charged == charged)
-            .map(|(key, _)| key.clone())
-            .collect();
-        for key in own {
-            for month in self.prepaid.get_mut(&key).into_iter().flat_map(|one| &mut one.months) {
-                (month.paid, month.deferred) = (left(month.paid), left(month.deferred).rounded(currency));
-            }
-        }
-        before.minus(self.deferred())
     }
 }
 
@@ -209,7 +200,7 @@ impl ClosedMonth {
 struct Settler<'a> {
     common: &'a Common,
     tenant: TenantId,
-    treatment: &'a Treatment,
+    treatment: &'a Arc<Treatment>,
     discounts: &'a [Discount],
     /// The month that follows.
     next: Month,
@@ -228,7 +219,19 @@ impl Settler<'_> {
     ) {
         let ((customer, item), (amount, discount)) = (key.clone(), amounts);
         if !amount.is_zero() || !discount.is_zero() {
-            self.lines.push(TermLine { kind, customer, item, first, last, units, amount, discount });
+            let (treatment, corrects) = (None, String::new());
+            self.lines.push(TermLine {
+                kind,
+                customer,
+                item,
+                first,
+                last,
+                units,
+                amount,
+                discount,
+                treatment,
+                corrects,
+            });
         }
     }
 
@@ -236,15 +239,16 @@ impl Settler<'_> {
         (self.next.first, self.next.plus(months.saturating_sub(1)).last())
     }
 
-    fn month(&self, item: &FeeItem, price: Money, paid: Money) -> PrepaidMonth {
+    fn month(&self, (item, treatment): (&FeeItem, &Treatment), price: Money, paid: Money) -> PrepaidMonth {
         let currency = self.common.tenant(self.tenant).map_or("", |config| &config.currency);
-        let deferred = self.treatment.without_included_tax(item.kind.product(), paid).rounded(currency);
+        let deferred = treatment.without_included_tax(item.kind.product(), paid).rounded(currency);
         PrepaidMonth { price, paid, deferred }
     }
 
     /// Sets a prepaid item's use against its month, and the `units` that continue against the rest of its period.
     fn use_up(&mut self, month: &mut ClosedMonth, key: &Key, prepaid: &Prepaid, units: u32) {
         let Some((own, rest)) = prepaid.months.split_first() else { return };
+        let earlier = self.lines.len();
         let (had, whole, ended) =
             (u64::from(prepaid.units), month.until.since_ms(month.from), Month::beginning(month.from));
         let difference = own.difference(had.saturating_mul(whole), month.take_use(key), whole);
@@ -252,13 +256,17 @@ impl Settler<'_> {
         let change = |one: &PrepaidMonth| one.difference(had, units.into(), 1);
         let amounts = (rest.iter().map(change).sum(), Money(0));
         self.add(TermKind::Advance, key, self.days_ahead(rest.len()), units.abs_diff(prepaid.units), amounts);
+        for credit in self.lines.iter_mut().skip(earlier).filter(|line| line.amount < Money(0)) {
+            (credit.treatment, credit.corrects) =
+                (Some(Arc::clone(&prepaid.treatment)), prepaid.invoice.clone());
+        }
         let changed = |one: &PrepaidMonth| match units == prepaid.units {
             true => *one,
-            false => self.month(&key.1, one.price, one.paid.plus(change(one))),
+            false => self.month((&key.1, &prepaid.treatment), one.price, one.paid.plus(change(one))),
         };
         if units > 0 && !rest.is_empty() {
             let months = rest.iter().map(changed).collect();
-            self.prepaid.insert(key.clone(), Prepaid { units, months, charged: prepaid.charged });
+            self.prepaid.insert(key.clone(), Prepaid { units, months, ..prepaid.clone() });
         }
     }
 
@@ -283,11 +291,12 @@ impl Settler<'_> {
             let off: Money = Span::whole(item.kind, list, month).less(self.discounts).sum();
             let times_units = |price: Money| price.share(count(units), Money(1));
             discount = discount.plus(times_units(off));
-            months.push(self.month(item, list.minus(off), times_units(list.minus(off))));
+            months.push(self.month((item, self.treatment), list.minus(off), times_units(list.minus(off))));
         }
         let amount = months.iter().map(|one| one.paid).sum();
         self.add(TermKind::Advance, key, self.days_ahead(period), units, (amount, discount));
-        self.prepaid.insert(key.clone(), Prepaid { units, months, charged });
+        let (invoice, treatment) = (String::new(), Arc::clone(self.treatment));
+        self.prepaid.insert(key.clone(), Prepaid { units, months, charged, invoice, treatment });
     }
 
     /// Adds a line for each discount and kind of the fees that are due in arrears.
@@ -335,7 +344,7 @@ impl Billing {
         let mut settler = Settler {
             common,
             tenant,
-            treatment: self.treatment_of(tenant)?,
+            treatment: account.books.treatment.as_ref()?,
             discounts: terms.and_then(|terms| terms.discounts.as_deref()).unwrap_or_default(),
             next: Month::beginning(next.unwrap_or(month.until)),
             lines: Vec::new(),
@@ -352,7 +361,7 @@ impl Billing {
         if lines.is_empty() && prepaid.is_empty() && former.is_empty() {
             return None;
         }
-        let contracts = Contracts { prepaid, announced: account.contracts.announced.clone() };
+        let contracts = Contracts { prepaid, ..account.contracts.clone() };
         let released: Money =
             former.values().filter_map(|one| one.months.first()).map(|one| one.deferred).sum();
         let deferred = contracts.deferred().minus(account.contracts.deferred()).plus(released);

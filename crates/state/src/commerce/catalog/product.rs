@@ -10,7 +10,6 @@ use crate::billing::Charged;
 use crate::billing::address::check_line;
 use crate::billing::money::Money;
 use crate::billing::rate_deck::check_currency;
-use crate::billing::terms::is_default;
 use crate::bounds::{PRODUCTS_MAX, excerpt};
 use crate::config::{
     Kind, RecordingQuota, Reference, ResaleItem, Resource, StatField, ValidationError, check_name,
@@ -116,8 +115,8 @@ pub struct Product {
     /// Charged. `in_advance` puts the monthly fees on the invoice at the start of their period, and credits a part that
     /// stays unused. If omitted, it is `in_arrears`.
     #[n(18, since = 7)]
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub charged: Charged,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub charged: Option<Charged>,
     /// Billing period. The months that are charged in advance at a time: 1, 3, 6 or 12. If omitted, it is 1. Example: `3`.
     #[n(19, since = 7)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -246,7 +245,7 @@ impl Resource for Product {
         check_prices(&[("setup", self.setup), ("monthly", self.monthly), ("porting", self.porting)])?;
         check_prices(&[("reseller_setup", wholesale.setup), ("reseller_monthly", wholesale.monthly)])?;
         self.check_one_time_fees()?;
-        self.charged.check(self.period_months)?;
+        Charged::check(self.charged, self.period_months)?;
         check_prefixes(&self.prefixes)?;
         let known = crate::billing::features::known_at(apply_version);
         let unknown = self.features.iter().find(|feature| !known.contains(&feature.as_str()));

@@ -96,7 +96,7 @@ impl State {
         step: &mut ApplyStep<'_>,
         changes: impl Iterator<Item = &'a ConfigChange>,
     ) -> Outcome {
-        let (mut names, mut touched) = (Vec::new(), Vec::new());
+        let (mut names, mut touched, mut has_resale_prices) = (Vec::new(), Vec::new(), false);
         let (mut billed, mut claims) = (std::collections::BTreeSet::new(), Claims::default());
         for change in changes {
             let (before, is_audited) =
@@ -104,6 +104,8 @@ impl State {
             let watched = Watched::of(&self.common, change);
             let Some((tenant, verb, name)) = change_one(self, step, change)? else { continue };
             follow_change(self, step, tenant, before, &mut billed);
+            has_resale_prices |=
+                matches!(change, ConfigChange::Put { resource: AnyResource::ResalePrice(_), .. });
             if !is_runtime_data(&self.common, step, change) {
                 if is_audited {
                     step.effects.extend(watched.and_then(|one| one.finish(&self.common, step.principal)));
@@ -115,6 +117,9 @@ impl State {
             claims.note(change);
         }
         claims.check(&self.common)?;
+        if has_resale_prices {
+            touched.iter().for_each(|tenant| self.billing.reprice_new_plans(&self.common, *tenant, step.now));
+        }
         billed.into_iter().for_each(|tenant| self.billing.sync_meters(&self.common, &self.commerce, tenant));
         let mut notified = std::collections::BTreeSet::new();
         for id in touched {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{Discount, PriceNotice};
+use tandem_state::billing::{Charged, Discount, PriceNotice};
 use tandem_state::config::{Plan, Product, ProductKind};
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
@@ -114,7 +114,7 @@ impl CatalogPlanView {
             features: plan.features.clone(),
             subscribed: false,
             starts_next_month: false,
-            months_in_advance: plan.charged.months(plan.period_months),
+            months_in_advance: Charged::months(plan.charged, plan.period_months),
         }
     }
 }
@@ -176,7 +176,7 @@ impl CatalogProductView {
             description: product.description.clone(),
             setup: text(price.setup),
             monthly: text(price.monthly),
-            months_in_advance: product.charged.months(product.period_months),
+            months_in_advance: Charged::months(product.charged, product.period_months),
             porting: text(price.porting),
             per_extension: product.per_extension,
             prefixes: product.prefixes.clone(),

@@ -90,7 +90,9 @@ fn the_first_invoice_has_the_part_month_and_the_next_and_the_last_credits_the_un
     assert_eq!(provider.lines(0)[1], "Plan office, 2027-02-01 to 2027-02-28, in advance: 31.00");
     assert_eq!(
         provider.lines(2),
-        ["Plan office, 2027-03-01 to 2027-03-31, paid in advance and not used: -21.00"]
+        [
+            "Plan office, 2027-03-01 to 2027-03-31, paid in advance and not used. Corrects invoice 00000002: -21.00"
+        ]
     );
     assert_eq!([provider.deferred(), provider.balance()], ["0.00", "-62.00"]);
 }
@@ -146,6 +148,53 @@ fn a_credited_advance_is_not_credited_again_when_the_plan_ends() {
     }
 }
 
+/// The first invoice has 114.00 and 20 % tax, and the plan ends with February unused.
+#[test]
+fn unused_time_is_credited_once_and_with_the_tax_of_its_charge() {
+    for case in ["note", "line", "write-off", "other rate", "gross"] {
+        let mut provider = customer(&in_advance(3), &taxed("20", "net"));
+        provider.bill_months(2..=2);
+        if case == "write-off" {
+            let all =
+                LedgerAction::WriteOff { invoice: "00000001".into(), amount: None, reason: "gone".into() };
+            provider.run(Action::Ledger(ACME, all));
+        }
+        let settings = taxed(
+            if case == "other rate" { "10" } else { "20" },
+            if case == "gross" { "gross" } else { "net" },
+        );
+        provider.subscribe(&settings, &[]);
+        provider.bill_months(3..=3);
+        assert_eq!(provider.totals(), ["136.80", "-111.60"], "{case}");
+        let left = provider.state.billing.creditable(&provider.state, provider.invoice(0));
+        match case {
+            "note" => provider.issue(0, provider.remainder(0).credit(left, "x")),
+            "line" => assert!(
+                provider.remainder(0).credit_lines(&[NamedLine { line: 2, amount: None }], "x").is_err()
+            ),
+            _ => {}
+        }
+        let owed = if ["note", "write-off"].contains(&case) { "0.00" } else { "-25.20" };
+        assert_eq!(provider.balance(), owed, "{case}");
+        assert!(!provider.issued[1].statement.payment_terms().contains("136.80"), "{case}");
+    }
+}
+
+#[test]
+fn a_reversed_discount_leaves_its_invoice_unpaid_again() {
+    for amount in ["-10", "-37.20", "-100"] {
+        let mut provider = Provider::open(7, taxed("20", "net"));
+        provider.charge("31", ChargeKind::OneTime);
+        provider.bill_months(2..=2);
+        provider.charge(amount, ChargeKind::OneTime);
+        let entry = provider.ledger.entries(ACME).last().unwrap().clone();
+        provider.run(Action::Ledger(ACME, LedgerAction::Reverse(Box::new(entry), "mistake".into())));
+        assert_eq!(provider.state.billing.total_open(ACME), money("37.20"), "{amount}");
+        provider.bill_months(3..=3);
+        assert_eq!((provider.totals(), provider.balance()), (vec!["37.20".to_owned()], "-37.20".to_owned()));
+    }
+}
+
 #[test]
 fn a_discount_applies_to_its_days_and_its_fees() {
     for (discounts, totals) in [
@@ -172,7 +221,8 @@ fn a_price_rise_is_announced_once_and_spares_an_agreed_price() {
         [(invoiced(), ["21.00", "31.00", "40.00"], 1), (agreed, ["10.50", "15.50", "15.50"], 0)]
     {
         let mut provider = customer(&rise, &account);
-        let relay = json!({"name": "mail", "server": "127.0.0.1:25", "from": "billing@provider.example"});
+        let relay =
+            json!({"name": "mail", "server": "smtp://127.0.0.1:25", "from": "billing@provider.example"});
         provider.configure(ConfigChange::put("", of::<MailRelay>(relay)));
         provider.travel(hour("01-12T00"));
         provider.bill_months(2..=4);
@@ -187,7 +237,7 @@ fn wrong_terms_are_refused_with_their_field() {
     let mut provider = Provider::open(7, invoiced());
     let dated = |from: &str| json!({"from": from, "monthly": "1"});
     for (terms, why) in [
-        (in_advance(5), "period_months must be 1, 3, 6 or 12"),
+        (in_advance(5), "period_months: must be 1, 3, 6 or 12"),
         (json!({"period_months": 3}), "needs `charged: in_advance`"),
         (json!({"prices": [dated("2027-03-15")]}), "the first of a month"),
         (json!({"prices": [dated("2027-04-01"), dated("2027-03-01")]}), "in the order"),
