@@ -1,11 +1,10 @@
 // The taxes and surcharges in `account.invoices` of the surrounding form.
 
-import { ActionIcon, Button, Divider, Group, Stack } from "@mantine/core";
-import { Plus, Trash2 } from "lucide-react";
-import type { ReactNode } from "react";
+import { Divider, Stack } from "@mantine/core";
 import type { Schemas } from "../../api";
 import { t } from "../../i18n";
-import { FieldRow, MoneyField, MultiSelectField, SelectField, SwitchField, TextField, useField } from "../../kit";
+import { FieldRow, MoneyField, MultiSelectField, SelectField, SwitchField, TextField } from "../../kit";
+import { RowsField } from "../../kit/form/RowsField";
 
 const ROWS_MAX = 16;
 
@@ -36,48 +35,6 @@ const UNITS = [
   { value: "number", label: t("Each phone number") },
   { value: "extension", label: t("Each extension") },
 ];
-
-interface RowsProps {
-  name: string;
-  label: string;
-  addLabel: string;
-  blank: object;
-  fields: (path: string) => ReactNode;
-}
-
-/** Removing the last row leaves an empty list, because the server keeps a list that is omitted. */
-function Rows({ name, label, addLabel, blank, fields }: RowsProps) {
-  const { value, onChange } = useField<object[] | null>(name, { label });
-  const rows = value ?? [];
-  return (
-    <>
-      {rows.map((_, index) => (
-        <Group key={index} role="group" aria-label={`${label} ${index + 1}`} gap="xs" align="flex-start">
-          {fields(`${name}.${index}`)}
-          <ActionIcon
-            variant="default"
-            size="input-sm"
-            mt={25}
-            aria-label={t("Remove")}
-            onClick={() => onChange(rows.filter((_row, at) => at !== index))}
-          >
-            <Trash2 size={16} />
-          </ActionIcon>
-        </Group>
-      ))}
-      <Group>
-        <Button
-          variant="default"
-          leftSection={<Plus size={16} />}
-          disabled={rows.length >= ROWS_MAX}
-          onClick={() => onChange([...rows, blank])}
-        >
-          {addLabel}
-        </Button>
-      </Group>
-    </>
-  );
-}
 
 const placeField = (path: string) => <TextField name={`${path}.place`} label={t("Place")} w={100} />;
 
@@ -111,18 +68,20 @@ export function TaxFields({ settings }: { settings: Schemas["Billing"] }) {
   return (
     <>
       <Divider label={t("Further taxes and surcharges")} labelPosition="left" />
-      <Rows
+      <RowsField
         name="account.invoices.taxes"
         label={t("Tax")}
         addLabel={t("Add tax")}
         blank={{ name: "", percent: "" }}
+        max={ROWS_MAX}
         fields={taxFields}
       />
-      <Rows
+      <RowsField
         name="account.invoices.surcharges"
         label={t("Surcharge")}
         addLabel={t("Add surcharge")}
         blank={{ name: "", monthly: "", per: "number" }}
+        max={ROWS_MAX}
         fields={surchargeFields}
       />
       <FieldRow>
