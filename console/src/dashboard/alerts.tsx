@@ -71,6 +71,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   clock_skew: [t("Clock or cluster time wrong"), cluster],
   data_damaged: [t("Damaged data"), cluster],
   books_differ: [t("Ledger does not reconcile"), cluster],
+  bank_differs: [t("Bank account differs from its statement"), () => "/bank-transfers?tab=accounts"],
   cluster_forked: [t("Cluster forked"), cluster],
   lost_node_served: [t("Lost node needs a salvage"), cluster],
   restored_copy: [t("Restored copy beside its original"), cluster],

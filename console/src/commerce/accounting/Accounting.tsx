@@ -19,6 +19,7 @@ import {
 } from "../../kit";
 import { tenantName } from "../../kit/names";
 import { May } from "../../kit/rights";
+import { Detail } from "../../shop/Detail";
 import { CloseDialog, ClosedPeriods } from "./ClosedPeriods";
 import { TaxReport } from "./TaxReport";
 
@@ -35,6 +36,24 @@ const AGES = [
   ["uninvoiced", t("On no invoice")],
   ["total", t("Total")],
 ] as const;
+
+const KINDS: Record<string, string> = {
+  deferred: t("Fees in advance"),
+  bank: t("Bank account"),
+  bank_opening: t("Opening balance"),
+  bank_balance: t("Stated balance"),
+  bank_line: t("Statement line"),
+  bank_assignment: t("Assignment of a line"),
+  gateway_fee: t("Gateway fee"),
+};
+
+/** A row of a bank account has no customer, so its reason says what it is. */
+const kindOf = ({ kind, tenant, reason }: Schemas["JournalEntryView"]) => (
+  <>
+    {KINDS[kind] ?? humanize(kind)}
+    <Detail>{!tenant && reason}</Detail>
+  </>
+);
 
 function Journal({ period }: { period: Query }) {
   const [summary, setSummary] = useUrlState("summary");
@@ -71,7 +90,7 @@ function Journal({ period }: { period: Query }) {
       columns={[
         { header: t("Customer"), cell: (entry) => tenantName(entry.tenant) },
         { header: t("Date"), cell: (entry) => <span className="no-wrap">{formatDate(entry.date, "UTC")}</span> },
-        { header: t("Kind"), cell: (entry) => humanize(entry.kind) },
+        { header: t("Kind"), cell: kindOf },
         query.summary && { header: t("Document"), cell: (entry) => entry.invoice },
         { header: t("Debit"), secondary: true, cell: (entry) => entry.debit },
         { header: t("Credit|side"), secondary: true, cell: (entry) => entry.credit },
