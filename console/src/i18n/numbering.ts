@@ -7,7 +7,8 @@ const SELF_CONTAINED = `
   customers/CustomerList dashboard/Alert dashboard/alerts signup/ sso/ webhooks/ shop/ports/ microsoft/ privacy/
   crm/connections/ system/settings/ sms/ pbx/hours/ pbx/codes/FeatureCodesPage pbx/extensions/BulkChange
   calls/refusals pbx/AllowedNetworks pbx/phones/MobileApp pbx/phones/Lines pbx/codes/features phone-tests/
-  shell/purposes/ shell/tasks/ shell/SettingsPage
+  shell/purposes/ shell/tasks/ shell/SettingsPage customers/contract/ customers/settings/
+  customers/InvoiceNowButton customers/page/reversal shop/terms
 `
   .trim()
   .split(/\s+/);

@@ -102,6 +102,41 @@ test("an administrator orders a cheaper plan, and then keeps the present one", a
   expect(await api.get(`/v1/tenants/${tenant}/subscriptions`)).toMatchObject({ next_plan: null });
 });
 
+test("an operator sets a contract's terms, and the customer sees them", async ({ page, api, makeTenant, logIn }) => {
+  const [name, currency, year] = [unique("office"), "NZD", new Date().getFullYear() + 2];
+  await api.put(`/v1/rate-decks/${name}`, { currency });
+  await api.put(`/v1/plans/${name}`, { currency, monthly: "20", public: true });
+  const tenant = await makeTenant({ currency, account: { rate_deck: name, plans: [name] } });
+  await logIn("operator", { path: `/plans?q=${name}` });
+
+  await page.getByRole("row", { name }).getByText(name).click();
+  await choose(page, "Charged", "In advance");
+  await choose(page, "Billing period", "3 months");
+  await press(page, "Add price change");
+  await page.getByLabel("First day").fill(`${year}-04-15`);
+  await page.getByRole("group", { name: "Price change 1" }).getByLabel("Monthly fee").fill("22");
+  await press(page, "Save");
+  await expect(page.getByText("Choose the first of a month.")).toBeVisible();
+  await page.getByLabel("First day").fill(`${year}-04-01`);
+  await press(page, "Save");
+  await expect(page.getByRole("row", { name })).toContainText("Charged 3 months in advance");
+
+  await page.goto(`/t/${tenant}/settings`);
+  await press(page, "Add discount");
+  await field(page, "Percent").fill("10");
+  await press(page, "Add agreed price");
+  await choose(page, "Plan or product", name);
+  await field(page, "Per extension").fill("2.50");
+  await press(page, "Save");
+  await expect(page.getByText("Settings saved")).toBeVisible();
+
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/shop` });
+  await expect(page.getByRole("group", { name })).toContainText("Charged 3 months in advance");
+  await page.goto(`/t/${tenant}/billing`);
+  await expect(page.getByText(`From Apr 1, ${year}, ${name} costs NZ$22.00 a month, and NZ$2.50`)).toBeVisible();
+  await expect(page.getByText("10% off monthly fees")).toBeVisible();
+});
+
 test("an administrator orders a desk phone, and an operator ships it", async ({ page, api, makeTenant, logIn }) => {
   const [name, currency] = [unique("phone"), "SEK"];
   await api.put(`/v1/rate-decks/${name}`, { currency });

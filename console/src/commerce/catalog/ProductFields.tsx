@@ -2,6 +2,7 @@
 
 import { Divider, Switch } from "@mantine/core";
 import type { Schemas } from "../../api";
+import { ChargedFields } from "../../customers/contract/ChargedFields";
 import { FEATURES } from "../../customers/planFeatures";
 import { DurationField, FieldRow, type FormState, MoneyField, MultiSelectField, NumberField } from "../../kit";
 import { PickerField, SwitchField, TextField } from "../../kit";
@@ -55,6 +56,7 @@ function PriceFields({ product: { kind, currency, setup, monthly } }: { product:
         {!isOneTime && <MoneyField name="monthly" label="Monthly fee" currency={currency} />}
         {kind === "number" && <MoneyField name="porting" label="Porting fee" currency={currency} />}
       </FieldRow>
+      {!isOneTime && <ChargedFields />}
       {kind === "addon" && <SwitchField name="per_extension" label="Charge the monthly fee for each extension" />}
       <Divider label="Prices for resellers, if they differ" labelPosition="left" />
       <FieldRow>

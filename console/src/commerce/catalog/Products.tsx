@@ -4,6 +4,8 @@ import { amountErrors, nameError } from "../../customers/account";
 import { FEATURES } from "../../customers/planFeatures";
 import { StatusBadge, formatMoney, formatNumber } from "../../kit";
 import { modelKey, modelLabel } from "../../pbx/phones/models";
+import { Detail } from "../../shop/Detail";
+import { advanceTextOf } from "../../shop/terms";
 import { ResourceTable } from "../../system/ResourceTable";
 import { SetupSteps } from "../SetupSteps";
 import { labelOf, prefixesError } from "../fields";
@@ -17,8 +19,15 @@ function contentsOf({ kind, prefixes, features = [], recording, vendor, model }:
   return [...features.map((one) => labelOf(FEATURES, one)), recording && "Call recording"].filter(Boolean).join(", ");
 }
 
-function monthlyOf({ kind, monthly = "0", currency, per_extension: isPerExtension }: Product) {
-  return kind === "hardware" ? "" : formatMoney(monthly, currency) + (isPerExtension ? " per extension" : "");
+function monthlyOf(product: Product) {
+  const { kind, monthly = "0", currency, per_extension: isPerExtension } = product;
+  if (kind === "hardware") return "";
+  return (
+    <>
+      {formatMoney(monthly, currency) + (isPerExtension ? " per extension" : "")}
+      <Detail>{advanceTextOf(product)}</Detail>
+    </>
+  );
 }
 
 function Status({ product: { hidden, kind, in_stock: stock } }: { product: Product }) {

@@ -4,9 +4,12 @@ import { isProvider, useGet, useMay, useSession } from "../../api";
 import { t } from "../../i18n";
 import { MultiSelectField, SelectField, TextLink, formatMoney, formatNumber } from "../../kit";
 import { type Customer, type Plan, useOffers } from "../account";
+import { withCurrentPrices } from "../contract/currentPrices";
 
-export function planSummary({ monthly, currency, free_minutes: minutes }: Plan): string {
-  const fee = t("{amount} a month", { amount: formatMoney(monthly ?? 0, currency) });
+/** `price` is what one customer pays, in place of the list price. */
+export function planSummary(plan: Plan, price?: string): string {
+  const { monthly, currency, free_minutes: minutes } = withCurrentPrices(plan);
+  const fee = t("{amount} a month", { amount: formatMoney(price ?? monthly ?? 0, currency) });
   return minutes ? t("{fee}, {minutes} free minutes", { fee, minutes: formatNumber(minutes) }) : fee;
 }
 

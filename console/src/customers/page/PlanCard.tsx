@@ -33,11 +33,12 @@ export function PlanCard({ customer }: { customer: Customer }) {
   const path = { tenant: customer.name ?? "" };
   const enabled = useMay()("GET /v1/tenants/{tenant}/subscriptions") && Boolean(account);
   const held = useGet("/v1/tenants/{tenant}/subscriptions", { path, enabled, live: false }).data;
-  const titleOf = (name: string) => held?.items.find((one) => one.kind === "plan" && one.name === name)?.title ?? name;
   const [isOpen, setOpen] = useState(false);
   const describe = (name: string) => {
     const plan = plans.find((one) => one.name === name);
-    return <div key={name}>{plan ? `${plan.title || name} (${planSummary(plan)})` : titleOf(name)}</div>;
+    const own = held?.items.find((one) => one.kind === "plan" && one.name === name && !one.customer);
+    const text = plan ? `${plan.title || name} (${planSummary(plan, own?.unit_price)})` : (own?.title ?? name);
+    return <div key={name}>{text}</div>;
   };
   const limit = (amount?: string | null) => (amount ? formatMoney(amount, currency) : t("No limit"));
   const allowed = CLASS_OPTIONS.filter(({ value }) => (account?.allow ?? DEFAULT_CLASSES).some((one) => one === value));

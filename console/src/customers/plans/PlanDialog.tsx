@@ -4,6 +4,8 @@ import { t } from "../../i18n";
 import { FieldRow, FormDialog, MoneyField, MultiSelectField, NumberField, PickerField, TextField } from "../../kit";
 import { SelectField, SwitchField, useForm } from "../../kit";
 import { CLASS_OPTIONS, type Plan, amountErrors, nameError, useOffers } from "../account";
+import { ChargedFields } from "../contract/ChargedFields";
+import { DatedPrices, datedPriceErrors, inDateOrder } from "../contract/DatedPrices";
 import { useOwnPrefix } from "../ownPrefix";
 import { FEATURES } from "../planFeatures";
 
@@ -19,10 +21,12 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
     validate: (values) => ({
       name: isNew && nameError(values.name),
       ...amountErrors(values, "monthly", "per_extension", "reseller_monthly", "reseller_per_extension"),
+      ...datedPriceErrors(values),
     }),
     onSubmit: (values) => {
       const name = `${isNew ? prefix : ""}${values.name ?? ""}`;
-      return (isNew ? api.create : api.put)("/v1/plans/{key}", { path: { key: name }, body: { ...values, name } });
+      const body = { ...values, name, prices: inDateOrder(values.prices) };
+      return (isNew ? api.create : api.put)("/v1/plans/{key}", { path: { key: name }, body });
     },
     success: t("Plan saved"),
     onSuccess: onClose,
@@ -55,6 +59,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
         <NumberField name="included_extensions" label={t("Included extensions")} placeholder={t("None")} />
         <MoneyField name="per_extension" label={t("Price per further extension")} currency={currency} />
       </FieldRow>
+      <ChargedFields />
       <MultiSelectField name="free_classes" label={t("Free minutes apply to")} options={FREE_CLASSES} />
       {isResold && (
         <SelectField
@@ -76,6 +81,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
         }
         options={isResold ? FEATURES.filter(({ value }) => included.includes(value)) : FEATURES}
       />
+      <DatedPrices currency={currency} />
       <Divider label={t("Shop")} labelPosition="left" />
       <SwitchField
         name="public"

@@ -5,9 +5,12 @@ import { api, useGet } from "../../api";
 import { SetupSteps } from "../../commerce/SetupSteps";
 import { t } from "../../i18n";
 import { type Column, ConfirmButton, DataTable, Loaded, Page, Section, SimpleTable, StatusBadge } from "../../kit";
-import { formatMoney, formatNumber, humanize } from "../../kit";
+import { formatDate, formatMoney, formatNumber, humanize } from "../../kit";
 import { May } from "../../kit/rights";
+import { Detail } from "../../shop/Detail";
+import { advanceTextOf } from "../../shop/terms";
 import { CLASS_OPTIONS, type Plan } from "../account";
+import { withCurrentPrices } from "../contract/currentPrices";
 import { useOwnPrefix } from "../ownPrefix";
 import { FEATURES } from "../planFeatures";
 import { NEW_PLAN, PlanDialog } from "./PlanDialog";
@@ -15,7 +18,21 @@ import { NEW_PLAN, PlanDialog } from "./PlanDialog";
 const labels = (options: { value: string; label: string }[], values: string[] = []) =>
   values.map((value) => options.find((one) => one.value === value)?.label ?? humanize(value)).join(", ");
 
-function extensionPrice({ per_extension: price, included_extensions: included, currency }: Plan) {
+function monthlyFee(plan: Plan) {
+  const { monthly, prices, currency } = withCurrentPrices(plan);
+  const next = prices?.find((price) => price.monthly);
+  const [amount, date] = [formatMoney(next?.monthly, currency), formatDate(next?.from, "UTC")];
+  return (
+    <>
+      {formatMoney(monthly, currency)}
+      <Detail>{next && t("{amount} from {date}", { amount, date })}</Detail>
+      <Detail>{advanceTextOf(plan)}</Detail>
+    </>
+  );
+}
+
+function extensionPrice(plan: Plan) {
+  const { per_extension: price, included_extensions: included, currency } = withCurrentPrices(plan);
   return Number(price) > 0
     ? formatMoney(price, currency) + (included ? ` ${t("after {included}", { included })}` : "")
     : "";
@@ -23,12 +40,7 @@ function extensionPrice({ per_extension: price, included_extensions: included, c
 
 const COLUMNS: Column<Plan>[] = [
   { header: t("Plan"), sort: "name", cell: (plan) => plan.title || plan.name },
-  {
-    header: t("Monthly fee"),
-    sort: "monthly",
-    align: "right",
-    cell: (plan) => formatMoney(plan.monthly, plan.currency),
-  },
+  { header: t("Monthly fee"), sort: "monthly", align: "right", cell: monthlyFee },
   { header: t("Per extension"), align: "right", secondary: true, cell: extensionPrice },
   {
     header: t("Free minutes"),

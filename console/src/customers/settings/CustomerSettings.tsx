@@ -10,6 +10,7 @@ import { AllowedNetworks } from "../../pbx/AllowedNetworks";
 import { TransportField } from "../../pbx/phones/TransportField";
 import { RenameButton } from "../../pbx/RenameButton";
 import { type Customer, amountError, useManages } from "../account";
+import { ContractSections, contractErrors } from "../contract/ContractSections";
 import { dialRuleErrors } from "../fields/DialRuleFields";
 import { invoiceErrors } from "../fields/InvoiceFields";
 import { DeleteCustomer } from "./DeleteCustomer";
@@ -30,6 +31,7 @@ function errorsOf({ account, dial_rules: rules, domain, isDomainConfirmed }: Val
     "account.credit_limit": amountError(account?.credit_limit),
     "account.warn_below": amountError(account?.warn_below, { signed: true }),
     "account.survival_allowance": amountError(account?.survival_allowance),
+    ...contractErrors(account),
     ...fraudErrors({ account }),
   };
 }
@@ -87,6 +89,7 @@ function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
       <DialRulesSection {...{ form, saved, readOnly }} />
       <OutboundSection />
       <AccountSection {...{ form, saved }} />
+      {account && <ContractSections customer={form.values} />}
       {account && <InvoicesSection savedIssuer={saved.account?.invoices?.issuer} />}
       {account && <FraudSection currency={currency} />}
       <LimitsSection />

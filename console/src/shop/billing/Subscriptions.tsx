@@ -6,8 +6,10 @@ import { useName } from "../../kit/names";
 import { May } from "../../kit/rights";
 import { CancelAddon } from "../CancelAddon";
 import { useSubscriptions } from "../catalog";
+import { ContractNotice } from "../ContractNotice";
 import { Detail } from "../Detail";
 import { NextPlan } from "../NextPlan";
+import { advanceText, chargedUntilText } from "../terms";
 
 type Subscription = Schemas["SubscriptionView"];
 
@@ -19,7 +21,8 @@ const KINDS = {
   surcharge: t("Surcharge"),
 };
 
-function Item({ item: { title, number, customer } }: { item: Subscription }) {
+function Item({ item }: { item: Subscription }) {
+  const { title, number, customer, months_in_advance: months, charged_until: until } = item;
   const [tenant, buyer] = [useTenant(), useName("tenant", customer ?? "")];
   return (
     <>
@@ -31,6 +34,7 @@ function Item({ item: { title, number, customer } }: { item: Subscription }) {
       <Detail>
         {[number && title, customer && t("Resold to {customer}", { customer: buyer })].filter(Boolean).join(" · ")}
       </Detail>
+      <Detail>{[advanceText(months), chargedUntilText(until)].filter(Boolean).join(" · ")}</Detail>
     </>
   );
 }
@@ -51,6 +55,7 @@ export function Subscriptions() {
   return (
     <Section title={t("Subscriptions")} description={!!items?.length && total} actions={shop}>
       <NextPlan tenant={tenant} next={query.data?.next_plan} />
+      <ContractNotice />
       <Loaded query={query}>
         {({ items: rows }) => (
           <SimpleTable

@@ -13,6 +13,7 @@ import { EMERGENCY_HELP, EmergencyFields } from "../EmergencyFields";
 import { FileField } from "../ports/FileField";
 import { answerKey } from "../ports/portForm";
 import { Quote } from "../Quote";
+import { advanceText } from "../terms";
 import { NumberSearch, type Offer } from "./NumberSearch";
 import { OrderBlocker } from "./OrderBlocker";
 import { placeOrder } from "./placeOrder";
@@ -102,6 +103,8 @@ function BuyForm() {
     live: false,
   });
   const requirements = asked.data?.items ?? [];
+  const product = useCatalog().data?.products.find(({ name }) => name === offer?.product);
+  const terms = [offer?.title, advanceText(product?.months_in_advance)].filter(Boolean).join(" · ");
 
   async function order(values: Values): Promise<Schemas["OrderView"]> {
     try {
@@ -132,7 +135,7 @@ function BuyForm() {
             </Section>
             <ErrorAlert error={asked.error} title={t("The number's requirements are unknown")} retry={asked.refetch} />
             <Questions requirements={requirements} />
-            <Section title={t("Your order: {number}", { number: formatPhone(offer.number) })} description={offer.title}>
+            <Section title={t("Your order: {number}", { number: formatPhone(offer.number) })} description={terms}>
               {to && <Quote change={{ items: [{ number: offer.number, to }] }} onTopUp={setTopUp} />}
               <Group justify="space-between">
                 <Text size="sm">

@@ -7,6 +7,7 @@ import { EmptyState, LinkButton, Loaded, Page, Section, TextLink, tenantPath } f
 import { PayDialog } from "../billing/PayDialog";
 import { PaymentResult } from "../billing/PaymentResult";
 import { type Catalog, productsOf, sellsNumbers, useCatalog } from "../catalog";
+import { ContractNotice } from "../ContractNotice";
 import { NextPlan } from "../NextPlan";
 import { AddonCard, HandsetCard, PlanCard } from "./cards";
 import { OrderBlocker } from "./OrderBlocker";
@@ -53,6 +54,7 @@ function Shelves({ catalog }: { catalog: Catalog }) {
       {!choice && <PaymentResult />}
       <OrderBlocker catalog={catalog} />
       <NextPlan tenant={tenant} next={catalog.next_plan} />
+      <ContractNotice />
       <Shelf title={t("Plans")}>
         {catalog.plans.map((item) => (
           <PlanCard key={item.name} {...{ catalog, item, onChoose }} />

@@ -10,6 +10,7 @@ import { CancelAddon } from "../CancelAddon";
 import { type Catalog, type Product, useSubscriptions } from "../catalog";
 import { featureLabel } from "../features";
 import { isPositive } from "../money";
+import { advanceText } from "../terms";
 import type { Choice } from "./OrderDialog";
 
 interface CardProps {
@@ -18,11 +19,13 @@ interface CardProps {
   badge?: ReactNode;
   price: string;
   unit: string;
+  /** The months that are charged in advance. */
+  months?: number;
   points: (string | false)[];
   action: ReactNode;
 }
 
-function OfferCard({ title, description, badge, price, unit, points, action }: CardProps) {
+function OfferCard({ title, description, badge, price, unit, months, points, action }: CardProps) {
   return (
     <Card role="group" aria-label={title}>
       <Stack gap="sm" h="100%">
@@ -40,6 +43,9 @@ function OfferCard({ title, description, badge, price, unit, points, action }: C
             {price}
           </Text>{" "}
           {unit}
+          <Text span inherit display="block">
+            {advanceText(months)}
+          </Text>
         </Text>
         <List
           size="sm"
@@ -129,6 +135,7 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
       }
       price={formatAmount(plan.monthly, catalog.currency)}
       unit={t("a month")}
+      months={plan.months_in_advance}
       points={[
         included > 0 && t("{count, plural, one {# extension} other {# extensions}} included", { count: included }),
         isPositive(per_extension) &&
@@ -172,6 +179,7 @@ export function AddonCard({ catalog, item, onChoose }: Props<Product>) {
       badge={subscribed && <StatusBadge tone="good">{t("Active")}</StatusBadge>}
       price={formatAmount(item.monthly, catalog.currency)}
       unit={(per_extension ? t("a month per extension") : t("a month")) + once}
+      months={item.months_in_advance}
       points={[...item.features.map(featureLabel), item.recording && t("Call recording")]}
       action={subscribed ? own?.can_cancel !== false && <CancelAddon {...{ tenant, name, title }} /> : add}
     />
