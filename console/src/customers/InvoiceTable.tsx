@@ -11,6 +11,7 @@ import { type Invoice, PAYMENT_SETTINGS } from "../shop/billing/payment";
 import { Detail } from "../shop/Detail";
 import { isPositive } from "../shop/money";
 import { INVOICE_STATES, StateBadge, stateOptions } from "../shop/states";
+import { InvoiceNowButton } from "./InvoiceNowButton";
 
 /** The middle of the period is in the invoiced month in every time zone. */
 export const monthOf = ({ from, until }: Pick<Invoice, "from" | "until">) =>
@@ -75,9 +76,11 @@ interface InvoiceTableProps {
   whyEmpty: ReactNode;
   /** Bounds on the date that a document bears. */
   period?: { since?: string; until?: string };
+  /** Offers an invoice before the month's end. */
+  canIssue?: boolean;
 }
 
-export function InvoiceTable({ tenant, whyEmpty, period }: InvoiceTableProps) {
+export function InvoiceTable({ tenant, whyEmpty, period, canIssue }: InvoiceTableProps) {
   const settings = useGet(PAYMENT_SETTINGS, { path: { tenant: tenant ?? "" }, enabled: Boolean(tenant), live: false });
   return (
     <DataTable
@@ -86,6 +89,7 @@ export function InvoiceTable({ tenant, whyEmpty, period }: InvoiceTableProps) {
       label={t("Invoices")}
       search={tenant ? false : t("Customer or invoice number")}
       filters={[{ field: "status", label: t("Status"), options: stateOptions(INVOICE_STATES) }]}
+      toolbar={canIssue && tenant && <InvoiceNowButton tenant={tenant} />}
       query={period}
       defaultSort="-made"
       rowKey={(invoice) => invoice.number}

@@ -131,7 +131,8 @@ function Content({ customer, account }: { customer: Customer; account?: Account 
       <Suspense>{may("GET /v1/tenants/{tenant}/archive") && <ArchiveCard tenant={tenant} />}</Suspense>
     </>
   );
-  const invoices = <InvoiceTable tenant={tenant} whyEmpty={<WhyNoInvoice customer={customer} />} />;
+  const canIssue = manages && Boolean(customer.account?.invoices);
+  const invoices = <InvoiceTable {...{ tenant, canIssue }} whyEmpty={<WhyNoInvoice customer={customer} />} />;
   return (
     <>
       <Suspense>{may("GET /v1/tenant-moves") && <MoveNotice tenant={tenant} />}</Suspense>

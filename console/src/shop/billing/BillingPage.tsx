@@ -110,6 +110,7 @@ function Billing({ customer }: { customer: Customer }) {
   const whyEmpty = isInvoiced
     ? t("Each month with charges gets an invoice when it has ended.")
     : t("Invoices are turned off for this account.");
+  const invoices = <InvoiceTable {...{ tenant, whyEmpty }} canIssue={manages && isInvoiced} />;
   const methods = <Loaded query={settings}>{(data) => <PaymentMethods settings={data} />}</Loaded>;
   return (
     <Page title={t("Billing")} description={DESCRIPTION} actions={actions}>
@@ -119,7 +120,7 @@ function Billing({ customer }: { customer: Customer }) {
       <PageTabs
         tabs={[
           { value: "overview", label: t("This month"), content: overview },
-          { value: "invoices", label: t("Invoices"), content: <InvoiceTable {...{ tenant, whyEmpty }} /> },
+          { value: "invoices", label: t("Invoices"), content: invoices },
           { value: "payments", label: t("Payments"), content: <Payments /> },
           { value: "methods", label: t("Payment methods"), content: methods },
           isInvoiced && { value: "details", label: t("Billing details"), content: <BillingDetails /> },
