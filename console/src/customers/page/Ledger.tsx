@@ -10,6 +10,7 @@ import { DataTable, TextLink, formatAmount, formatDateTime, formatMoney, formatP
 import { formatDuration, tenantPath } from "../../kit";
 import { May } from "../../kit/rights";
 import { RerateDialog } from "./RerateDialog";
+import { Reversal } from "./reversal";
 
 type Entry = Schemas["LedgerEntryView"];
 
@@ -20,6 +21,7 @@ const KINDS = [
   { value: "refund", label: t("Refund") },
   { value: "adjustment", label: t("Adjustment") },
   { value: "invoice", label: t("Monthly fees") },
+  { value: "deferred", label: t("Fees in advance") },
   { value: "order", label: t("Order") },
   { value: "charge", label: t("One-off charge") },
   { value: "surcharge", label: t("Surcharge") },
@@ -32,6 +34,8 @@ const KINDS = [
   { value: "issuer_transfer", label: t("Transfer between issuers") },
   { value: "opening", label: t("Opening credit") },
 ];
+
+const kindOf = ({ kind }: Entry) => KINDS.find(({ value }) => value === kind)?.label ?? humanize(kind);
 
 /** Calls cost fractions of a cent, and the rounding of an invoice evens those out. */
 const amountOf = ({ kind, amount }: Entry, currency: string) =>
@@ -103,7 +107,7 @@ export function Ledger({ tenant, currency }: { tenant: string; currency: string 
       rowKey={(entry) => entry.id}
       columns={[
         { header: t("Time"), cell: (entry) => formatDateTime(entry.time) },
-        { header: t("Type"), cell: ({ kind }) => KINDS.find(({ value }) => value === kind)?.label ?? humanize(kind) },
+        { header: t("Type"), cell: kindOf },
         {
           header: t("Details"),
           cell: (entry) => (entry.reason || entry.cdr) && <Details tenant={tenant} entry={entry} />,
@@ -111,6 +115,7 @@ export function Ledger({ tenant, currency }: { tenant: string; currency: string 
         { header: t("By|author"), secondary: true, cell: authorOf },
         { header: t("Amount"), align: "right", cell: amount },
         { header: t("Balance"), align: "right", cell: (entry) => formatAmount(entry.balance, currency) },
+        { header: "", cell: (entry) => <Reversal {...{ tenant, currency, entry }} kind={kindOf(entry)} /> },
       ]}
       empty={{
         icon: ReceiptText,
