@@ -6,6 +6,7 @@ import { dateText } from "../../dashboard/period";
 import { t } from "../../i18n";
 import { DataTable, FormDialog, NO_VALUE, SelectField, TextField, formatDate, useForm, useNow } from "../../kit";
 import { tenantName } from "../../kit/names";
+import { Unsettled } from "./Unsettled";
 
 const DAY_MS = 86_400_000;
 
@@ -22,7 +23,14 @@ export function CloseDialog({ onClosed, onCancel }: { onClosed: () => void; onCa
   });
   const lastDay = dayBefore(form.values.until);
   return (
-    <FormDialog form={form} title={t("Close a period")} submitLabel={t("Close period")} danger onClose={onCancel}>
+    <FormDialog
+      form={form}
+      title={t("Close a period")}
+      submitLabel={t("Close period")}
+      size="lg"
+      danger
+      onClose={onCancel}
+    >
       <Text size="sm">
         {t(
           "First wait for the period's invoices, import the bank statement, and assign its transfers. Whatever " +
@@ -37,6 +45,7 @@ export function CloseDialog({ onClosed, onCancel }: { onClosed: () => void; onCa
         clearable
       />
       <TextField name="until" type="date" label={t("First open day")} max="9999-12-31" required />
+      {lastDay !== NO_VALUE && <Unsettled closing={form.values} />}
       <Alert color="yellow" role="status" title={t("This cannot be undone")}>
         {lastDay !== NO_VALUE && t("The reports up to and including {lastDay} will never change again.", { lastDay })}
       </Alert>
