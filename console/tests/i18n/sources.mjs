@@ -10,7 +10,7 @@ export const SOURCES = fileURLToPath(new URL("../../src/", import.meta.url));
 export const STAFF_ONLY = `
   hep/ migration/ object-stores/ push/ reference/ shares/
   carriers/AreaCodes carriers/ExchangeRates carriers/bill/ carriers/trunks/
-  commerce/SetupSteps commerce/Shipments commerce/Tasks commerce/signup/
+  commerce/SetupSteps commerce/Shipments commerce/Tasks commerce/signup/ commerce/accounting/BankAccounts
   commerce/catalog/AddHandsets commerce/catalog/Handsets commerce/catalog/Product commerce/catalog/RedirectServices
   commerce/numbers/Inventory commerce/numbers/Ranges commerce/numbers/Suppliers
   commerce/payments/Dunning commerce/payments/Gateways commerce/payments/PaymentSettings

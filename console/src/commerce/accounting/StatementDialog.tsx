@@ -1,11 +1,12 @@
-import { Alert, Button, Checkbox, FileInput, Group, List, Modal, Stack, Text, TextInput } from "@mantine/core";
+import { Alert, Autocomplete, Button, Checkbox, FileInput, Group, List, Modal, Stack, Text } from "@mantine/core";
+import { TextInput } from "@mantine/core";
 import { useMutation } from "@tanstack/react-query";
 import { TriangleAlert, Upload } from "lucide-react";
 import { useState } from "react";
-import { type Schemas, api } from "../../api";
+import { type Schemas, api, useAll } from "../../api";
 import { t } from "../../i18n";
 import { ErrorAlert, Loading, SimpleTable, sentence, toast } from "../../kit";
-import { TRANSFER_COLUMNS, type Transfer } from "./transfer";
+import { type Transfer, transferColumns } from "./transfer";
 
 type Report = Schemas["BankImportView"];
 
@@ -13,27 +14,32 @@ interface Statement {
   file: File;
   map: string;
   currency: string;
+  account: string;
   savesMap?: boolean;
 }
 
 const ROWS_SHOWN = 20;
 
-function send({ file, map, currency, savesMap }: Statement, isPreview: boolean): Promise<Report> {
+function send({ file, map, currency, account, savesMap }: Statement, isPreview: boolean): Promise<Report> {
   const body = new Blob([file], { type: "application/octet-stream" });
-  return api.post("/v1/bank-statements", { query: { dry_run: isPreview, map, currency, save_map: savesMap }, body });
+  const query = { dry_run: isPreview, map, currency, account, save_map: savesMap };
+  return api.post("/v1/bank-statements", { query, body });
 }
 
 function Preview({ report }: { report: Report }) {
-  const { booked, unassigned, known, debits, pending, transfers, columns, notes } = report;
+  const { booked, unassigned, explained, known, debits, pending, transfers, columns, notes } = report;
   const read = columns.flatMap(({ number, header, field }) => (field ? `${field}=${header || number}` : []));
-  const counts = Object.entries({
-    "to book": booked,
-    "left to assign": unassigned,
-    "imported before": known,
-    outgoing: debits,
-    "not booked by the bank": pending,
-  });
-  const summary = counts.flatMap(([label, count]) => (count > 0 ? `${count} ${label}` : [])).join(", ");
+  const waiting = report.unassigned_debits;
+  const counts = [
+    booked > 0 && t("{count} to book", { count: booked }),
+    unassigned > 0 && t("{count} left to assign", { count: unassigned }),
+    explained > 0 && t("{count} entered by hand or paid out by a gateway", { count: explained }),
+    known > 0 && t("{count} imported before", { count: known }),
+    debits > 0 && t("{count} outgoing", { count: debits }),
+    waiting > 0 && t("{count} outgoing left to assign", { count: waiting }),
+    pending > 0 && t("{count} not booked by the bank", { count: pending }),
+  ];
+  const summary = counts.filter(Boolean).join(", ");
   return (
     <>
       <Text size="sm" fw={600} role="status">
@@ -49,7 +55,7 @@ function Preview({ report }: { report: Report }) {
           rows={transfers.slice(0, ROWS_SHOWN)}
           label={t("First new transfers of the file")}
           rowKey={(transfer) => transfer.id}
-          columns={TRANSFER_COLUMNS}
+          columns={transferColumns()}
         />
       )}
       {notes.length > 0 && (
@@ -69,15 +75,17 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
   const [file, setFile] = useState<File | null>(null);
   const [map, setMap] = useState("");
   const [currency, setCurrency] = useState("");
+  const [account, setAccount] = useState("");
+  const accounts = useAll("/v1/bank-balances", { live: false }).data ?? [];
   const [savesMap, setSavesMap] = useState(false);
   const preview = useMutation({ mutationFn: (statement: Statement) => send(statement, true) });
   const store = useMutation({
     mutationFn: (statement: Statement) => send(statement, false),
-    onSuccess: ({ booked, unassigned }) => {
+    onSuccess: ({ booked, unassigned, unassigned_debits }) => {
       toast.success(
         t("{count, plural, one {# transfer} other {# transfers}} booked, {unassigned} left to assign", {
           count: booked,
-          unassigned,
+          unassigned: unassigned + unassigned_debits,
         }),
       );
       onClose();
@@ -85,11 +93,13 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
   });
   const check = (chosen: File | null) => {
     setFile(chosen);
-    if (chosen) preview.mutate({ file: chosen, map, currency });
+    if (chosen) preview.mutate({ file: chosen, map, currency, account });
   };
   const previewed = preview.variables;
-  const isCurrent = previewed?.map === map && previewed.currency === currency;
-  const count = preview.data && isCurrent ? preview.data.booked + preview.data.unassigned : 0;
+  const isCurrent = previewed?.map === map && previewed.currency === currency && previewed.account === account;
+  // A file without new transfers can still have debits or a balance.
+  const report = isCurrent ? preview.data : undefined;
+  const count = report ? report.booked + report.unassigned + report.explained : 0;
   return (
     <Modal opened title={t("Import a bank statement")} size="xl" onClose={onClose}>
       <Stack>
@@ -120,6 +130,14 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
               value={currency}
               onChange={(event) => setCurrency(event.currentTarget.value.toUpperCase())}
             />
+            <Autocomplete
+              label={t("Bank account")}
+              placeholder={t("Automatic")}
+              w={200}
+              data={[...new Set(accounts.map((one) => one.account))]}
+              value={account}
+              onChange={setAccount}
+            />
             <Button variant="default" onClick={() => check(file)}>
               {t("Read again")}
             </Button>
@@ -140,7 +158,7 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
             {t("Cancel")}
           </Button>
           <Button
-            disabled={count === 0}
+            disabled={!report}
             loading={store.isPending}
             onClick={() => previewed && store.mutate({ ...previewed, savesMap: savesMap && map !== "" })}
           >

@@ -3,6 +3,7 @@ import type { Schemas } from "../../api";
 import { t } from "../../i18n";
 import { type Column, StatusBadge, type Tone, formatAmount, formatDate } from "../../kit";
 import { useTenantNames } from "../../kit/names";
+import { Detail } from "../../shop/Detail";
 
 export type Transfer = Schemas["BankTransferView"];
 
@@ -33,15 +34,37 @@ const REASONS: Record<Schemas["UnmatchedReason"], string> = {
   reversed: t("A debit of the statement takes it back."),
 };
 
+export const PURPOSES: Record<Schemas["LinePurpose"], string> = {
+  payout: t("Gateway payout"),
+  fee: t("Bank fee"),
+  other: t("Other business"),
+  entered: t("Entered by hand"),
+  duplicate: t("Duplicate|line"),
+};
+
 const SIMILAR = t("An earlier transfer has the same date, amount and payer.");
 
+export const amountOf = ({ amount, currency, outgoing }: Transfer) =>
+  formatAmount(outgoing ? `-${amount}` : amount, currency);
+
+function purposeOf({ purpose, gateway, fee, currency }: Transfer): string {
+  const kept = Number(fee) > 0 && t("{amount} in fees", { amount: formatAmount(fee, currency) });
+  return [purpose && PURPOSES[purpose], gateway, kept].filter(Boolean).join(", ");
+}
+
 /** What became of a transfer, or why it waits. */
-export function Outcome({ transfer: { payments, reason, similar_to } }: { transfer: Transfer }): string {
+export function Outcome({ transfer }: { transfer: Transfer }): string {
+  const { payments, reason, similar_to, taken_back, suggested_tenant, suggested_invoice } = transfer;
   const nameOf = useTenantNames();
-  const paid = payments.map(
-    ({ tenant, invoice }) => nameOf(tenant) + (invoice ? t(", invoice {invoice}", { invoice }) : ""),
-  );
-  return [paid.join("; "), reason && REASONS[reason], similar_to && SIMILAR].filter(Boolean).join(" ");
+  const payee = (tenant: string, invoice?: string | null) =>
+    nameOf(tenant) + (invoice ? t(", invoice {invoice}", { invoice }) : "");
+  const settled = [...payments.map(({ tenant, invoice }) => payee(tenant, invoice)), purposeOf(transfer)];
+  const notes = [
+    taken_back ? REASONS.reversed : reason && REASONS[reason],
+    similar_to && SIMILAR,
+    suggested_tenant && t("Suggestion: {customer}", { customer: payee(suggested_tenant, suggested_invoice) }),
+  ];
+  return [...settled, notes.filter(Boolean).join(" ")].filter(Boolean).join(" · ");
 }
 
 function statusOf(transfer: Transfer) {
@@ -55,15 +78,22 @@ function statusOf(transfer: Transfer) {
   );
 }
 
-export const TRANSFER_COLUMNS: Column<Transfer>[] = [
-  { header: t("Payer"), sort: "payer", cell: (one) => one.payer ?? t("Unknown payer") },
+const partyOf = ({ payer, outgoing, account }: Transfer) => (
+  <>
+    {payer ?? (outgoing ? t("Unknown payee") : t("Unknown payer"))}
+    <Detail>{account && t("Account {account}", { account })}</Detail>
+  </>
+);
+
+export const transferColumns = (outgoing = false): Column<Transfer>[] => [
+  { header: outgoing ? t("Payee") : t("Payer"), sort: "payer", cell: partyOf },
   {
     header: t("Value date"),
     sort: "value_date",
     secondary: true,
-    cell: (one) => formatDate(`${one.value_date}T12:00`),
+    cell: (one) => <span className="no-wrap">{formatDate(`${one.value_date}T12:00`)}</span>,
   },
   { header: t("Text"), secondary: true, cell: (one) => one.text },
   { header: t("Status"), sort: "state", cell: statusOf },
-  { header: t("Amount"), sort: "amount", align: "right", cell: (one) => formatAmount(one.amount, one.currency) },
+  { header: t("Amount"), sort: "amount", align: "right", cell: amountOf },
 ];
