@@ -303,6 +303,12 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       dunning, overdue, unpaid`,
     tax: `Set up invoicing and tax
       VAT, invoice issuer, generate invoices, invoice number`,
+    contracts: `Charge in advance, or raise a plan's price
+      billing period, quarterly, annual billing, price rise, price increase, dated prices`,
+    discounts: `Give a customer a discount
+      agreed price, special price, free months, rebate`,
+    bank: `Reconcile a bank account
+      bank statement, reconciliation, bank balance, payout, CAMT, MT940`,
     signUp: `Let customers sign up
       signup, self service, online registration`,
     migrate: `Import a customer from another system
