@@ -122,6 +122,84 @@ test("an operator imports a statement, assigns a transfer, and finds it in the j
   await expect(page.getByRole("row", { name: tenant })).toContainText("£12.34");
 });
 
+test("a reseller corrects a statement's lines, and compares its balance", async ({ page, api, makeTenant, logIn }) => {
+  const [deck, dialog] = [unique("retail"), page.getByRole("dialog")];
+  await api.put(`/v1/rate-decks/${deck}`, { currency: "GBP" });
+  const terms = { currency: "GBP", account: { rate_deck: deck } };
+  const reseller = await makeTenant(terms);
+  const tenant = await makeTenant({ ...terms, reseller });
+  const [before, day] = [3, 2].map((days) => new Date(Date.now() - days * 86_400_000).toISOString().slice(0, 10));
+  const lines = `${day},${tenant},Top-up,50.00,GBP\n${day},Town Bank,Charges,-4.00,GBP\n`;
+  const buffer = Buffer.from(`Date,Name,Reference,Amount,Currency\n${lines}`);
+  await logIn("reseller", { tenant: reseller, path: "/bank-transfers" });
+
+  await press(page, "Import statement");
+  await page.locator("input[type=file]").setInputFiles({ name: "statement.csv", mimeType: "text/csv", buffer });
+  await dialog.getByRole("combobox", { name: "Bank account" }).fill("main");
+  await press(page, "Read again");
+  await press(page, "Import 1 transfer");
+  await expect(dialog).toBeHidden();
+  const row = page.getByRole("row", { name: tenant });
+  await expect(row).toContainText(`Suggestion: ${tenant}`);
+  await press(row, "Assign");
+  await press(page, "Book transfer");
+  await press(row, "Unassign");
+  await press(dialog, "Unassign");
+  await expect(row).toContainText("Unassigned");
+
+  await page.getByRole("tab", { name: "Outgoing" }).click();
+  await press(page, "Classify");
+  await choose(dialog, "Purpose", "Bank fee");
+  await press(dialog, "Classify");
+  await expect(page.getByRole("row", { name: "Town Bank" })).toContainText("Bank fee-£4.00");
+
+  await page.getByRole("tab", { name: "Bank accounts" }).click();
+  for (const [date = "", balance = ""] of [
+    [before, "100"],
+    [day, "150"],
+  ]) {
+    await press(page, "Enter balance");
+    await dialog.getByLabel("Date").fill(date);
+    await fill(page, "Balance at the end of that day", balance);
+    await press(dialog, "Save");
+    await expect(dialog).toBeHidden();
+  }
+  await expect(page.getByRole("row", { name: "main" })).toContainText(/DiffersBy £4\.00.*£146\.00.*£150\.00/);
+
+  await page.goto("/accounting");
+  await press(page, "Close a period");
+  await dialog.getByLabel("First open day").fill(new Date().toISOString().slice(0, 10));
+  await expect(dialog.getByRole("row", { name: "A line is unassigned" })).toContainText("£50.00");
+  expect(await api.get(`/v1/closed-periods?q=${reseller}`)).toMatchObject({ items: [] });
+});
+
+test("an operator reverses a charge, and invoices another at once", async ({ page, api, makeTenant, logIn }) => {
+  const [name, dialog] = [unique("retail"), page.getByRole("dialog")];
+  await api.put(`/v1/rate-decks/${name}`, { currency: "GBP" });
+  await api.put(`/v1/issuers/${name}`, { address: ["Provider Ltd"] });
+  const postal_address = { name: "Acme BV", street: "Dam 1", city: "Amsterdam", country: "NL" };
+  const invoices = { issuer: name, postal_address };
+  const tenant = await makeTenant({ currency: "GBP", account: { rate_deck: name, invoices } });
+  await api.post(`/v1/tenants/${tenant}/charges`, { amount: "90.00", text: "Handset" });
+  await api.post(`/v1/tenants/${tenant}/charges`, { amount: "15.00", text: "Cabling" });
+  await logIn("operator", { path: `/t/${tenant}?tab=ledger` });
+
+  const row = page.getByRole("row", { name: "Cabling" });
+  await press(row, "Reverse");
+  await fill(page, "Reason", "Wrong customer");
+  await press(page, "Reverse entry");
+  await expect(row).toContainText("Reversed");
+
+  await page.getByRole("tab", { name: "Invoices" }).click();
+  await press(page, "Invoice now");
+  await press(dialog, "Issue invoice");
+  await expect(page.getByRole("table", { name: "Invoices" })).toContainText("£90.00");
+
+  await page.goto("/accounting?tab=tax");
+  await page.getByRole("switch", { name: "By country" }).click();
+  await expect(page.getByRole("row", { name })).toContainText("Netherlands");
+});
+
 test("an operator closes an issuer's books, which cannot be opened again", async ({ page, api, logIn }) => {
   const [issuer, dialog] = [unique("issuer"), page.getByRole("dialog")];
   await api.put(`/v1/issuers/${issuer}`, { address: ["Provider Ltd"] });
