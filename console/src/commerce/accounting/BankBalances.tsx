@@ -16,14 +16,17 @@ type Balance = Schemas["BankBalanceView"];
 
 const keyOf = ({ account, currency }: Balance) => `${account}/${currency}`;
 
-function statusOf({ statement_date, difference, differs_since, currency }: Balance): ReactNode {
+const gapOf = ({ difference, currency }: Balance) => formatAmount(Math.abs(Number(difference)), currency);
+
+function statusOf(balance: Balance): ReactNode {
+  const { statement_date, difference, differs_since } = balance;
   if (!statement_date) return <StatusBadge>{t("Not compared")}</StatusBadge>;
   if (!difference) return <StatusBadge tone="good">{t("Agrees")}</StatusBadge>;
   const date = formatDate(differs_since, "UTC");
   return (
     <>
       <StatusBadge tone="bad">{t("Differs")}</StatusBadge>
-      <Detail>{t("By {amount}, since {date}", { amount: formatAmount(difference, currency), date })}</Detail>
+      <Detail>{t("By {amount}, since {date}", { amount: gapOf(balance), date })}</Detail>
     </>
   );
 }
@@ -126,7 +129,7 @@ export function Differences(): ReactNode {
     <Notice key={keyOf(one)} tone="warning">
       {t("The books of {account} differ from its statement by {amount}, since {date}. A statement may be missing.", {
         account: one.account,
-        amount: formatAmount(one.difference, one.currency),
+        amount: gapOf(one),
         date: formatDate(one.differs_since, "UTC"),
       })}
     </Notice>

@@ -11,7 +11,7 @@ export const STATES: Record<Transfer["state"], string> = {
   unassigned: t("Unassigned"),
   booked: t("Booked"),
   refunded: t("Refunded"),
-  ignored: t("Ignored"),
+  ignored: t("Classified"),
 };
 
 const TONES: Record<Transfer["state"], Tone> = {

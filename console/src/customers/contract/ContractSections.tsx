@@ -42,7 +42,7 @@ export function contractErrors(account: Customer["account"]): FormErrors {
 
 const discountFields = (path: string) => (
   <>
-    <TextField name={`${path}.percent`} label={t("Percent")} inputMode="decimal" rightSection="%" required w={90} />
+    <TextField name={`${path}.percent`} label={t("Percent")} inputMode="decimal" rightSection="%" required w={110} />
     <Box flex="1 1 170px">
       <MultiSelectField name={`${path}.on`} label={t("Only on")} options={FEES} />
     </Box>
