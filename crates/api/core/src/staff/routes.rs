@@ -38,8 +38,9 @@ const DELETED_BY_SUPPORT: &str = "bans/* line-tests/* T/queues/*/agents/*";
 const WRITTEN_BY_BILLING: &str = "bank-statements bank-transfers/*/assign bank-transfers/*/ignore \
     bank-accounts/* bank-balances bank-transfers/*/classify bank-transfers/*/unassign T/ledger/*/reverse \
     closed-periods exchange-rates/* invoices/*/acknowledge-fault plans/* rate-decks/* rate-decks/*/versions \
-    T/bank-transfers T/billing-details T/charges T/invoices/*/credit-note-preview T/invoices/*/credit-notes \
-    T/ledger T/payments/*/refunds T/prices/* T/quote T/rerate T/standing/postpone-dunning T/write-offs";
+    T/bank-transfers T/billing-details T/charges T/invoices T/invoices/*/credit-note-preview \
+    T/invoices/*/credit-notes T/ledger T/payments/*/refunds T/prices/* T/quote T/rerate \
+    T/standing/postpone-dunning T/write-offs";
 
 /// The limited roles that may use a route.
 #[derive(Debug, Clone, Copy)]
