@@ -21,8 +21,9 @@ export function ChargedFields(): ReactNode {
   const period = useField<number | null>("period_months", { label: periodLabel });
   const isInAdvance = charged.value === "in_advance";
   const choose = (next: string | null) => {
-    charged.onChange(next === "in_advance" ? next : undefined);
-    if (next !== "in_advance") period.onChange(undefined);
+    // The server keeps a field that is omitted.
+    charged.onChange(next === "in_advance" ? next : "in_arrears");
+    if (next !== "in_advance") period.onChange(1);
   };
   return (
     <FieldRow>
@@ -43,7 +44,7 @@ export function ChargedFields(): ReactNode {
           data={PERIODS}
           value={String(period.value ?? 1)}
           error={period.error}
-          onChange={(next) => period.onChange(next ? Number(next) : undefined)}
+          onChange={(next) => period.onChange(Number(next ?? 1))}
         />
       )}
     </FieldRow>

@@ -10,7 +10,8 @@ import { PriceInputs, priceErrors } from "./PriceInputs";
 
 const PRICES_MAX = 64;
 
-export function datedPriceErrors({ prices = [] }: Plan): FormErrors {
+export function datedPriceErrors(plan: Plan): FormErrors {
+  const prices = plan.prices ?? [];
   const errors: FormErrors = {};
   for (const [index, price] of prices.entries()) {
     const isRepeated = prices.findIndex(({ from }) => from === price.from) < index;
@@ -23,8 +24,8 @@ export function datedPriceErrors({ prices = [] }: Plan): FormErrors {
 }
 
 /** The server takes the prices only in the order of their dates. */
-export const inDateOrder = (prices: Plan["prices"] = []): Plan["prices"] =>
-  [...prices].sort((a, b) => a.from.localeCompare(b.from));
+export const inDateOrder = (prices: Plan["prices"]): Plan["prices"] =>
+  [...(prices ?? [])].sort((a, b) => a.from.localeCompare(b.from));
 
 export function DatedPrices({ currency }: { currency?: string }): ReactNode {
   return (

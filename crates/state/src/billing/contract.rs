@@ -38,7 +38,7 @@ impl Charged {
         if charged == Some(Charged::InAdvance) { period_months.unwrap_or(1) } else { 0 }
     }
 
-    /// A stated `in_arrears` overrides a period, which an apply file leaves in place when it omits it.
+    /// A stated `in_arrears` overrides a period, which is kept when it is omitted.
     pub(crate) fn check(charged: Option<Charged>, period_months: Option<u32>) -> Result<(), ValidationError> {
         let why = match period_months {
             Some(months) if !PERIODS.contains(&months) => reason!(OutOfRange, "must be 1, 3, 6 or 12"),

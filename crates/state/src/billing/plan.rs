@@ -87,18 +87,23 @@ pub struct Plan {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub base: String,
     /// Charged. `in_advance` puts the monthly fees on the invoice at the start of their period, and credits a part that
-    /// stays unused. If omitted, it is `in_arrears`.
+    /// stays unused. If omitted, it stays as it is, and is at first `in_arrears`.
     #[n(16, since = 7)]
+    #[field(kept(even_empty))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub charged: Option<Charged>,
-    /// Billing period. The months that are charged in advance at a time: 1, 3, 6 or 12. If omitted, it is 1. Example: `3`.
+    /// Billing period. The months that are charged in advance at a time: 1, 3, 6 or 12. If omitted, it stays as it is,
+    /// and is at first 1. Example: `3`.
     #[n(17, since = 7)]
+    #[field(kept(even_empty))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub period_months: Option<u32>,
     /// Dated prices. Each replaces the prices before it from its date on. Tandem mails a notice to the plan's tenants.
+    /// If omitted, an existing plan keeps its list, and `[]` removes it.
     #[n(18, since = 7)]
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub prices: Vec<DatedPrice>,
+    #[field(kept)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub prices: Option<Vec<DatedPrice>>,
 }
 
 impl Default for Plan {
@@ -121,7 +126,7 @@ impl Default for Plan {
             base: String::new(),
             charged: None,
             period_months: None,
-            prices: Vec::new(),
+            prices: None,
         }
     }
 }
@@ -238,7 +243,7 @@ impl Resource for Plan {
             ("reseller_per_extension", self.reseller_per_extension),
         ])?;
         Charged::check(self.charged, self.period_months)?;
-        DatedPrice::check(&self.prices)?;
+        DatedPrice::check(self.prices.as_deref().unwrap_or_default())?;
         if self.free_minutes > FREE_MINUTES_MAX {
             return Err(ValidationError::new(
                 "free_minutes",

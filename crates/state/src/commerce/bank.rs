@@ -53,7 +53,7 @@ pub fn id_of((_, date, number): &TransferKey) -> String {
     format!("{date}-{number}")
 }
 
-/// What a line adds to the bank's balance.
+/// The amount that a line adds to the bank's balance.
 pub fn signed(key: &TransferKey, amount: Money) -> Money {
     if is_outgoing(key) { amount.negated() } else { amount }
 }

@@ -18,7 +18,7 @@ use crate::tables::OrdMap;
 type Key = (String, FeeItem);
 type Prepayments = OrdMap<Key, Prepaid>;
 
-/// What an account has paid ahead, and the coming prices of which it has been told.
+/// The fees that an account has paid ahead, and the coming prices of which it has been told.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Contracts {
     #[n(1)]

@@ -129,7 +129,7 @@ impl AgreedPrice {
 impl Plan {
     /// The monthly fee and the price per extension in a month.
     pub(crate) fn list_price(&self, month: Month) -> (Money, Money) {
-        let begun = self.prices.iter().filter(|one| one.from <= month.first);
+        let begun = self.prices.iter().flatten().filter(|one| one.from <= month.first);
         begun.fold((self.monthly, self.per_extension), |(monthly, each), one| {
             (one.monthly.unwrap_or(monthly), one.per_extension.unwrap_or(each))
         })
@@ -150,7 +150,8 @@ impl Billing {
         let mut notices = Vec::new();
         for plan in common.plans_of(tenant) {
             let mut former = common.plan_price_in(tenant, plan, running);
-            for DatedPrice { from, .. } in plan.prices.iter().copied().filter(|one| one.from > running.first)
+            for DatedPrice { from, .. } in
+                plan.prices.iter().flatten().copied().filter(|one| one.from > running.first)
             {
                 let (monthly, per_extension) = common.plan_price_in(tenant, plan, Month::of(from));
                 let (former_monthly, former_per_extension) =

@@ -19,7 +19,7 @@ use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
-/// What a line is, if it does not become a new payment.
+/// The purpose of a line, if it does not become a new payment.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Purpose {
     /// A tenant's bank transfer that staff have entered. For an outgoing line, a refund of a bank transfer.

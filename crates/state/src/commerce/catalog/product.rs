@@ -113,12 +113,15 @@ pub struct Product {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub hidden: bool,
     /// Charged. `in_advance` puts the monthly fees on the invoice at the start of their period, and credits a part that
-    /// stays unused. If omitted, it is `in_arrears`.
+    /// stays unused. If omitted, it stays as it is, and is at first `in_arrears`.
     #[n(18, since = 7)]
+    #[field(kept(even_empty))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub charged: Option<Charged>,
-    /// Billing period. The months that are charged in advance at a time: 1, 3, 6 or 12. If omitted, it is 1. Example: `3`.
+    /// Billing period. The months that are charged in advance at a time: 1, 3, 6 or 12. If omitted, it stays as it is,
+    /// and is at first 1. Example: `3`.
     #[n(19, since = 7)]
+    #[field(kept(even_empty))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub period_months: Option<u32>,
 }

@@ -300,7 +300,7 @@ pub(crate) fn use_everything(state: &mut State) -> Vec<crate::archive::ArchiveRe
     let terms = AccountSettings { rate_deck: "wholesale".into(), ..AccountSettings::default() };
     let acme = ConfigChange::tenant(Tenant { account: Some(Box::new(terms)), ..tenant("acme") });
     let bank = of::<BankAccount>(json!({"name": "own", "reseller": "acme", "currency": "GBP"}));
-    let bank = (state.common.apply_version >= 7).then_some(bank);
+    let bank = (!crate::commerce::legacy::predates_bank_books(state)).then_some(bank);
     let held = held_resources().into_iter().chain(bank).map(|one| ConfigChange::put("", one));
     let own = own_resources().into_iter().map(|one| ConfigChange::put("acme", one));
     let changes = [acme].into_iter().chain(held).chain(own);

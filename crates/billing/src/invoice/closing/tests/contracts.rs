@@ -10,8 +10,9 @@ use crate::invoice::NamedLine;
 impl Provider {
     /// Opens January with the plan `office`, which has these fields besides a fee of 31.00.
     fn selling(terms: &Value, account: &Value) -> Provider {
-        let mut provider = Provider::open(7, account.clone());
+        let mut provider = Provider::open(7, json!({}));
         provider.configure(office(terms));
+        provider.put("acme", account.clone(), json!({}));
         provider
     }
 
