@@ -257,11 +257,11 @@ fn a_rate_without_a_class_inherits_that_of_a_shorter_prefix_unless_the_tables_kn
     let account =
         serde_json::from_str(&format!(r#"{{"balance": "9", "rate_deck": "retail", "allow": {allow}}}"#));
     let carrier = r#"{"name": "carrier", "currency": "USD", "rates": [{"prefix": "+4", "per_minute": "0.02"},
-        {"prefix": "+4930", "per_minute": "0.02"}, {"prefix": "+49151", "per_minute": "0.2"},
-        {"prefix": "+4917", "per_minute": "0.2", "class": "mobile"}, {"prefix": "+499001", "per_minute": "1"}]}"#;
+        {"prefix": "+49151", "per_minute": "0.2"}, {"prefix": "+4917", "per_minute": "0.2", "class": "mobile"},
+        {"prefix": "+4930", "per_minute": "0.02"}, {"prefix": "+499001", "per_minute": "1"}]}"#;
     let retail = r#"{"name": "retail", "currency": "USD", "markup": {"on": "carrier", "percent": "25"}, "rates": [
-        {"prefix": "+49", "per_minute": "0.03", "class": "domestic"}, {"prefix": "+49171", "per_minute": "0.3"},
-        {"prefix": "+4915", "per_minute": "0.3", "class": "mobile"}]}"#;
+        {"prefix": "+49", "per_minute": "0.03", "class": "domestic"},
+        {"prefix": "+4915", "per_minute": "0.3", "class": "mobile"}, {"prefix": "+49171", "per_minute": "0.3"}]}"#;
     let acme = state.tenant(TenantId(1)).unwrap().clone();
     let acme = Tenant { currency: "USD".into(), account: Some(account.unwrap()), ..acme };
     let changes = vec![deck(carrier), deck(retail), ConfigChange::tenant(acme)];

@@ -206,7 +206,7 @@ pub struct NumberImportView {
     pub ranges: Vec<NumberRange>,
     /// Columns. How each column of the file was understood.
     pub columns: Vec<ImportColumnView>,
-    /// Notes. The lines that were left out, and the assumptions that were made.
+    /// Notes. The lines that were left out, and the assumptions that were made. Example: `["line 1 is left out"]`.
     pub notes: Vec<String>,
     /// Notes with codes. The same notes, each with its code and parameters.
     pub note_messages: Vec<Message>,
