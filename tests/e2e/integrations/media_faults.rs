@@ -1,4 +1,5 @@
 //! The CDR names each media fault. Real phones stand behind routers with one defect each, and call healthy ones.
+//! On busy cores the phones and routers cause real jitter, so these tests run alone (.config/nextest.toml).
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
