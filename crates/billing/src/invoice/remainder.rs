@@ -63,10 +63,12 @@ fn refunds_of(
     let (mut unfound, mut before) = (state.billing.refunded(invoice).minus(unused), u64::MAX);
     let (mut later_notes, mut refunds) = (0, Vec::new());
     let last = invoice.coverage.as_ref().map_or(0, |coverage| coverage.last);
+    let books = state.billing.accounts().get(&invoice.tenant).map(|account| &account.books);
+    let is_reversed = |one: &LedgerEntry| books.is_some_and(|books| books.is_reversed(one));
     while unfound > Money(0) && before > last.saturating_add(1) {
         let page = source.entries_before(invoice.tenant, before, PAGE)?;
         before = page.last().map_or(0, |entry| entry.number);
-        for one in page.into_iter().filter(|one| one.number > last) {
+        for one in page.into_iter().filter(|one| one.number > last && !is_reversed(one)) {
             let (Some(booking), price) = (one.booking.as_deref(), one.entry.amount) else { continue };
             let corrected =
                 booking.corrects.as_ref().and_then(|charge| state.invoice_with(one.tenant, charge));

@@ -121,10 +121,16 @@ impl Billing {
         !legacy::predates_books(common) && account.legacies().count() == own_legacies
     }
 
-    fn debt_after(&self, common: &Common, tenant: TenantId, debit: Money) -> Money {
+    /// The debt after a further debit.
+    pub fn debt_after(&self, common: &Common, tenant: TenantId, debit: Money) -> Money {
         let Some(account) = self.accounts.get(&tenant) else { return Money(0) };
         let currency = common.tenant(tenant).map_or("", |config| &config.currency);
         debit.minus(account.balance).minus(account.undue_debits()).max(Money(0)).rounded_up(currency)
+    }
+
+    /// The balance without the charges that await an invoice: that of a statement of account.
+    pub fn stated_balance(&self, tenant: TenantId) -> Money {
+        self.accounts.get(&tenant).map_or(Money(0), |account| account.balance.plus(account.unbilled().cost()))
     }
 
     /// The sum of a tenant's unpaid invoices.
@@ -194,7 +200,7 @@ impl Billing {
         carried
     }
 
-    fn add_receivable(&mut self, tenant: TenantId, files: &InvoiceFiles, amount: Money) {
+    pub(super) fn add_receivable(&mut self, tenant: TenantId, files: &InvoiceFiles, amount: Money) {
         if amount > Money(0) {
             let fresh = Receivable { open: Money(0), due: files.due, attempts: 0 };
             let unpaid = self.receivables.entry((tenant, files.number.clone())).or_insert(fresh);
@@ -271,6 +277,7 @@ impl Billing {
         }
         self.place_goodwill(common, tenant, goodwill);
         self.follow_receivables(common, step, tenant, date);
+        commerce.close_stale_pages(common, outbox, tenant, self.total_open(tenant));
         commerce.update_dunning(common, outbox, self, step, tenant);
     }
 

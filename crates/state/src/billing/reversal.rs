@@ -6,7 +6,9 @@ use tandem_callflow::reason;
 
 use super::ledger::Facts;
 use super::money::Money;
-use super::{Billing, Booking, Books, ChargeKind, Creditor, EntryKind, LedgerEntry, NewEntry, legacy};
+use super::{
+    Billing, Booking, Books, ChargeKind, Creditor, EntryKind, LedgerEntry, NewEntry, ReversedSubject, legacy,
+};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_non_blank_len, truncate};
 use crate::commerce::payment::undo::{cancel_refund, cancel_transfer};
@@ -94,6 +96,7 @@ pub(super) fn reverse(
             let facts = billing.facts_of_reversed_charge(common, one, &booking)?;
             billing.post(common, step, tenant, entry(EntryKind::Charge), facts);
             if is_credit {
+                billing.forget_refund(common, one, &booking);
                 let uncovered = billing.debt(common, tenant).minus(billing.total_open(tenant));
                 let most =
                     billing.with_added_tax(tenant, booking.product.unwrap_or(ChargeKind::OneTime), amount);
@@ -168,6 +171,21 @@ impl Billing {
         Ok(Facts { treatment, product: booking.product, reverses: Some(one.number), ..Facts::default() })
     }
 
+    /// A refund that is reversed no longer counts against the invoice of its call.
+    fn forget_refund(&mut self, common: &Common, one: &LedgerEntry, booking: &Booking) {
+        let Some((charge, kind)) = booking.corrects.as_ref().zip(booking.product) else { return };
+        let gross = one.entry.amount.plus(booking.treatment.added_tax(kind, one.entry.amount));
+        let (invoice, subject) =
+            (self.number_with(common, one.tenant, charge), ReversedSubject::of_refund(&one.entry, charge));
+        let Some(account) = self.accounts.get_mut(&one.tenant) else { return };
+        let rests = invoice.as_ref().and_then(|number| account.books.usage_left.get_mut(number));
+        if let Some(rest) = rests.and_then(|all| all.iter_mut().find(|rest| rest.subject.covers(&subject))) {
+            rest.gross = rest.gross.plus(gross);
+        }
+        // With a negative amount, this takes nothing from the lines.
+        account.note_refund(invoice, charge, &subject, gross.negated());
+    }
+
     /// Runs a write-off's settlement, and notes how much of each invoice it has given up.
     pub(super) fn noting_bad_debts(
         state: &mut State,
@@ -214,7 +232,7 @@ impl Billing {
                 self.claims_on(tenant).zip(found).map(|(claims, one)| claims.creditor_of_invoice(one));
             let facts = creditor.map(|creditor| self.facts_in(tenant, &creditor)).unwrap_or_default();
             let facts = Facts { invoice: invoice.to_owned(), date, reverses: Some(entry), ..facts };
-            let reason = format!("reversal of entry {entry}: the invoice is paid");
+            let reason = format!("reversal of entry {entry}: the invoice is paid or credited");
             self.post(
                 common,
                 step,

@@ -13,6 +13,10 @@ use crate::tables::State;
 crate::before_version! { 7:
     /// Bank accounts have no books, and a card payment does not name its gateway in the ledger.
     pub fn predates_bank_books;
+    /// A chargeback takes no more than refunds have left of its payment.
+    pub(super) fn caps_chargebacks;
+    /// A payment page stays open, although its invoice is settled in another way.
+    pub(super) fn keeps_stale_pages;
 }
 
 crate::before_version! { 6:

@@ -138,6 +138,9 @@ pub struct Payment {
     /// For a bank transfer: the part of its refunds that awaits no outgoing line.
     #[n(21, since = 7)]
     pub refunds_on_statement: Money,
+    /// The part of its chargebacks that was refunded too, so that the customer has it twice.
+    #[n(22, since = 7)]
+    pub returned_twice: Money,
 }
 
 /// A refund of a payment.
@@ -270,10 +273,10 @@ impl Payment {
         self.credit().minus(pending.sum()).max(Money(0))
     }
 
-    /// The payment's net effect on the balance.
+    /// The payment's net effect on the balance. It is negative after a chargeback of refunded money.
     pub fn credit(&self) -> Money {
         let paid = if self.state == PaymentState::Succeeded { self.request.amount } else { Money(0) };
-        paid.minus(self.refunded()).minus(self.disputed()).max(Money(0))
+        paid.minus(self.refunded()).minus(self.disputed()).max(Money(0)).minus(self.returned_twice)
     }
 
     pub(crate) fn awaits_gateway(&self) -> bool {

@@ -139,6 +139,27 @@ impl State {
 }
 
 impl Commerce {
+    /// Has the gateway close each invoice's payment page that asks for more than the `unpaid` sum of all invoices.
+    pub(crate) fn close_stale_pages(
+        &mut self,
+        common: &Common,
+        outbox: &mut Outbox,
+        tenant: TenantId,
+        unpaid: Money,
+    ) {
+        let is_stale = |one: &&Payment| {
+            (one.state, one.request.method, one.is_cancelling)
+                == (PaymentState::Pending, PaymentMethod::Checkout, false)
+                && !one.request.invoice.is_empty()
+                && one.request.amount > unpaid
+                && !legacy::keeps_stale_pages(common)
+        };
+        for page in Vec::from_iter(self.payments_of(tenant).filter(is_stale).cloned()) {
+            self.queue_work(common, outbox, Work::Payment(tenant, page.id));
+            self.payments.insert((tenant, page.id), Arc::new(Payment { is_cancelling: true, ..page }));
+        }
+    }
+
     /// Whether a failed top-up, which is not stored as such yet, is the last that its card gets.
     fn exhausts_card(&self, common: &Common, tenant: TenantId, failed: &Payment) -> bool {
         let is_top_up = |one: &Payment| one.is_automatic && one.request.invoice.is_empty();
@@ -242,6 +263,10 @@ pub(super) fn store_dated_payment(
     if stage != PaymentState::Pending {
         (payment.checkout_url, payment.is_cancelling) = (String::new(), false);
         payment.finished = if is_changed { Some(step.now) } else { payment.finished };
+    }
+    if stage == PaymentState::Succeeded && !legacy::caps_chargebacks(state) {
+        let returned = payment.refunded().min(amount).plus(payment.disputed().min(amount));
+        payment.returned_twice = returned.minus(amount).max(Money(0));
     }
     let mut payment = Arc::new(payment);
     state.commerce.payments.insert((tenant, id), Arc::clone(&payment));

@@ -269,6 +269,7 @@ pub(super) fn create_payment(
         booked_on: None,
         statement_line: String::new(),
         refunds_on_statement: Money(0),
+        returned_twice: Money(0),
     };
     if is_transfer {
         store_payment(state, step, tenant, Payment { state: PaymentState::Succeeded, ..payment });

@@ -152,6 +152,22 @@ fn a_lost_dispute_keeps_the_part_that_did_not_come_back_in_any_order() {
 }
 
 #[test]
+fn a_chargeback_of_refunded_money_is_booked_in_full() {
+    for (version, lost, won) in [(6, "10.00", "27.00"), (7, "7.00", "27.00")] {
+        let mut shop = Shop::open();
+        shop.state.common.apply_version = version;
+        let id = shop.act(ACME, pay(PaymentMethod::Checkout, "20")).unwrap();
+        shop.act(ACME, report(id, refund("re_1", "3", PaymentState::Succeeded))).unwrap();
+        let balances = [false, true].map(|is_reinstated| {
+            let disputes = vec![Dispute { reference: "dp_1".into(), amount: money("20"), is_reinstated }];
+            shop.act(ACME, report(id, GatewayReport { disputes, ..GatewayReport::default() })).unwrap();
+            shop.balance(ACME)
+        });
+        assert_eq!(balances, [lost, won]);
+    }
+}
+
+#[test]
 fn automatic_top_ups_stop_after_four_declines_in_a_row() {
     let mut shop = Shop::open();
     shop.state.common.apply_version = 5;

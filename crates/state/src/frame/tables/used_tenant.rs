@@ -131,6 +131,7 @@ fn fill_commerce(state: &mut State) {
         creditor: None,
         booked_on: None,
         statement_line: String::new(),
+        returned_twice: Money(0),
         refunds_on_statement: Money(0),
     };
     let closed = crate::commerce::PortNumber {

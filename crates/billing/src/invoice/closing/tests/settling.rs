@@ -141,3 +141,45 @@ fn a_write_off_beside_a_refund_leaves_nothing_unpaid_once_the_refund_is_invoiced
         assert_eq!((provider.status(0), provider.balance()), (PaymentStatus::WrittenOff, balance.into()));
     }
 }
+
+#[test]
+fn an_invoices_payment_page_closes_when_it_would_overpay() {
+    for (way, is_closed) in [("transfer", true), ("part", true), ("credit note", true), ("call", false)] {
+        let mut provider = Provider::open(7, invoiced());
+        let gateway = of::<config::PaymentGateway>(json!({"name": "card", "secret_key": "key"}));
+        provider.configure(ConfigChange::put("", gateway));
+        provider.call("120");
+        provider.bill_at("02-01T00");
+        let (invoice, return_url) = (provider.invoice(0).number.clone(), "https://acme.example/".to_owned());
+        let page = NewPayment { amount: money("120"), invoice, return_url, ..NewPayment::default() };
+        provider.run(Action::Tenant(ACME, TenantAction::StartPayment(page)));
+        match way {
+            "transfer" => provider.post(EntryKind::TopUp, "120"),
+            "part" => provider.post(EntryKind::TopUp, "100"),
+            "credit note" => provider.issue(0, provider.remainder(0).credit(money("120"), "x")),
+            _ => provider.call("1"),
+        }
+        assert_eq!(
+            provider.state.commerce.payments_of(ACME).next().unwrap().is_cancelling,
+            is_closed,
+            "{way}"
+        );
+    }
+}
+
+#[test]
+fn a_reversed_refund_leaves_all_of_its_invoice_to_credit() {
+    let mut provider = Provider::open(7, taxed("20", "net"));
+    provider.call("10");
+    provider.bill_at("02-01T00");
+    let call = provider.ledger.entries(ACME).iter().find(|one| one.entry.is_cost_of_call()).unwrap();
+    let (cdr, corrects) = (call.entry.cdr.clone(), Corrected::of(call));
+    provider.run(Action::Ledger(
+        ACME,
+        LedgerAction::RefundCall { amount: money("4"), cdr, reason: "x".into(), corrects },
+    ));
+    let refund = provider.ledger.entries(ACME).last().unwrap().clone();
+    provider.run(Action::Ledger(ACME, LedgerAction::Reverse(Box::new(refund), "mistake".into())));
+    provider.issue(0, provider.remainder(0).credit(money("12"), "x"));
+    assert_eq!((provider.balance(), provider.status(0)), ("0.00".to_owned(), PaymentStatus::Credited));
+}
