@@ -322,6 +322,9 @@ async fn each_bank_account_has_its_own_books_and_only_its_seller_sees_them() {
     assert_eq!(books.import("?account=savings", &row).await["unassigned"], 1);
     assert_eq!(books.import("?account=savings", &row).await["known"], 1);
     assert!(books.import("", &row).await["notes"].to_string().contains("names no account"));
+    books.0.apply(json!({"bank_accounts": [{"name": "savings", "currency": "GBP"}]})).await;
+    let unsure = books.upload("", &format!("Date,Reference,Amount\n{},thanks,1.00\n", books.day(1))).await;
+    assert!(unsure.status == 400 && unsure.text.contains("name one of savings, GBP"), "{}", unsure.text);
     let listed = books.0.get("/v1/bank-balances").await;
     assert_eq!(
         (listed.column("account"), listed.column("balance")),

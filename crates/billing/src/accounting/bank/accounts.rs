@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tandem_state::commerce::bank::{AccountChoice, BankCredit, is_same_account};
+use tandem_state::commerce::bank::{AccountChoice, BankAccount, BankCredit, is_same_account};
 use tandem_state::{State, TenantId};
 
 /// The accounts of one file, by the number and the currency that it gives them.
@@ -36,6 +36,24 @@ impl Accounts {
             all.0.insert(key, (account, is_certain));
         }
         all
+    }
+
+    /// Refuses a file that could be of several accounts, if staff have named one. Release 1.0 had no named accounts, and
+    /// took each such file, so without them its lines get an account of their own.
+    pub fn check_choice(&self, state: &State, owner: TenantId) -> Result<(), String> {
+        let Some((unsure, _)) = self.iter().find(|(_, is_certain)| !is_certain) else { return Ok(()) };
+        let all = state
+            .commerce
+            .bank_accounts(state, owner)
+            .into_iter()
+            .filter(|one| one.currency == unsure.currency);
+        let names = Vec::from_iter(all.map(|one| one.name));
+        match names.iter().any(|name| state.find::<BankAccount>(TenantId::PROVIDER, name).is_some()) {
+            true => {
+                Err(format!("the file does not say which account it is of; name one of {}", names.join(", ")))
+            }
+            false => Ok(()),
+        }
     }
 
     /// Puts all of a file into the account that staff have named. The error says why it does not fit.

@@ -136,10 +136,11 @@ fn accounts_of(
     let periods = statement.periods.iter().map(|one| (one.account.as_str(), one.currency.as_str()));
     let stated =
         BTreeSet::from_iter(lines.map(|one| (one.account.as_str(), one.currency.as_str())).chain(periods));
-    if name.is_empty() {
-        return Ok(Accounts::of(state, owner, stated.into_iter()));
-    }
     let refuse = |why: String| Problem::bad_parameter("account", why);
+    if name.is_empty() {
+        let accounts = Accounts::of(state, owner, stated.into_iter());
+        return accounts.check_choice(state, owner).map_err(refuse).map(|()| accounts);
+    }
     check_name("account", name).map_err(|error| refuse(format!("account {}", error.why)))?;
     Accounts::named(state, (owner, name), stated.into_iter()).map_err(refuse)
 }
