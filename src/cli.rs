@@ -10,6 +10,7 @@ pub(crate) mod certificates;
 pub(crate) mod changes;
 mod cluster;
 pub(crate) mod commerce;
+mod contracts;
 mod delete;
 mod demo;
 mod devices;
@@ -41,6 +42,7 @@ pub(crate) use billing::{
 pub(crate) use calls::{CallCommand, SipCommand, TraceArgs};
 pub(crate) use cdrs::{CdrsArgs, Layout};
 pub(crate) use cluster::{ClusterCommand, NodeCommand};
+pub(crate) use contracts::ContractCommand;
 pub(crate) use delete::DeleteArgs;
 pub(crate) use demo::{DemoArgs, DemoLayout};
 pub(crate) use devices::{DeviceImportOptions, DevicesCommand};

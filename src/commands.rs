@@ -16,6 +16,7 @@ mod commerce;
 mod completion;
 pub(crate) mod config_file;
 mod confirmation;
+mod contracts;
 mod cutover;
 mod devices;
 mod doctor;
@@ -182,6 +183,11 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         }
         Command::Invoice(InvoiceCommand::Issue { tenant, remote }) => {
             with_client(&remote, |client| invoices::issue(client, tenant, remote.format()))
+        }
+        Command::Invoice(InvoiceCommand::Reissue { number, reason, dry_run, remote }) => {
+            with_client(&remote, |client| {
+                invoices::reissue(client, number, (reason, dry_run), remote.format())
+            })
         }
         Command::Invoice(InvoiceCommand::Acknowledge { number, remote }) => {
             with_client(&remote, |client| invoices::acknowledge(client, number))

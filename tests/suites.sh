@@ -80,10 +80,11 @@ leader_kills() {
 }
 
 suite_sim() {
-    local generators='test(/::features_work_in_any_combination|::the_books_of_any_year|^all_invariants_hold_on_real/)'
+    local generators='test(/::features_work_in_any_combination|::the_books_of_any_year|^all_invariants_hold_on_real/)
+        | test(/::a_contract_of_any_year_/)'
     local -x TANDEM_ALL_CASES=1 CALL_SEEDS=${CALL_SEEDS:-$(our_seeds 50000)} \
         BOOKS_SEEDS=${BOOKS_SEEDS:-$(our_seeds 20000)} NODES_SEEDS=${NODES_SEEDS:-$(our_seeds 400)} \
-        DISASTER_SEEDS=${DISASTER_SEEDS:-40}
+        CONTRACT_SEEDS=${CONTRACT_SEEDS:-$(our_seeds 20000)} DISASTER_SEEDS=${DISASTER_SEEDS:-40}
     console/build.sh || exit 2
     build --workspace --lib --bins --tests
     check "simulations" nextest --partition "slice:$shard/$shards" \

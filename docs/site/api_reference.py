@@ -58,7 +58,7 @@ SUBJECTS = [
         "api-types-billing.md",
         "Billing and trunks",
         "addons area_codes bank_accounts dunning_policies exchange_rates issuers money payment_gateways plans prices "
-        "rate_decks spend_caps standing trunks",
+        "rate_decks spend_caps standing tax_rules trunks",
     ),
     Subject(
         "api-types-numbers.md",

@@ -230,6 +230,20 @@ pub(crate) enum InvoiceCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Credit a wrong invoice, and issue its lines again with the present address and taxes
+    #[command(after_help = "Example:\n  tandem invoice reissue 17 --reason 'reverse charge applies'")]
+    Reissue {
+        /// The invoice number, from `tandem invoices`
+        number: String,
+        /// The reason, which the credit note prints
+        #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
+        reason: String,
+        /// Only show the new invoice's address, taxes and total
+        #[arg(long)]
+        dry_run: bool,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Issue a credit note for a part or all of an invoice
     #[command(
         after_help = "Example:\n  tandem invoice credit 17 --amount 5.00 --reason 'outage on 3 December'"

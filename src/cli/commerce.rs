@@ -355,6 +355,8 @@ pub(crate) enum CustomerCommand {
     /// Suspend and freeze the customer, release its numbers, and end its plans and add-ons
     #[command(after_help = "Example:\n  tandem customer terminate acme --reason 'contract ended'")]
     Terminate(HoldArgs),
+    #[command(flatten)]
+    Contract(super::ContractCommand),
     /// Lift a restriction, suspension or termination by staff
     #[command(after_help = "Example:\n  tandem customer resume acme")]
     Resume(OfTenant),

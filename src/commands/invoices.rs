@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use tandem_api::List;
+use tandem_api::views::billing::reissue::{ReissueBody, ReissuePreviewView};
 use tandem_api::views::{
     CreditNoteBody, InvoiceDocumentView, InvoiceKind, InvoicePreviewView, InvoiceStatus, InvoiceView,
 };
@@ -125,6 +126,33 @@ pub(super) async fn issue(client: Client, tenant: String, format: Format) -> any
     })
 }
 
+pub(super) async fn reissue(
+    client: Client,
+    number: String,
+    (reason, is_dry_run): (String, bool),
+    format: Format,
+) -> anyhow::Result<()> {
+    let (number, path) = find(&client, &number).await?;
+    let path = format!("{path}/reissue");
+    if is_dry_run {
+        return show(format, &client.get(&path, &[]).await?, |new: &ReissuePreviewView| {
+            let ReissuePreviewView { address, taxes, currency, total, amount_due, .. } = new;
+            format!(
+                "to {}\n{}total {currency} {total}, of which {amount_due} are due\n",
+                address.join(", "),
+                tax_notes(taxes)
+            )
+        });
+    }
+    let new: InvoiceView = client.once()?.post(&path, &[], &ReissueBody { reason }).await?;
+    show(format, &new, |new| {
+        format!(
+            "credited invoice {number}, and issued {} in its place: {} {}\n",
+            new.number, new.currency, new.total
+        )
+    })
+}
+
 /// Shows the running month, or writes its PDF to a file.
 pub(super) async fn preview(
     client: Client,
@@ -163,7 +191,7 @@ async fn find(client: &Client, number: &str) -> anyhow::Result<(String, String)>
 }
 
 /// Downloads first, so that a refusal leaves an existing file as it is.
-async fn save(client: &Client, path: &str, subject: &str, file: &Path) -> anyhow::Result<()> {
+pub(super) async fn save(client: &Client, path: &str, subject: &str, file: &Path) -> anyhow::Result<()> {
     let mut bytes = Vec::new();
     client.read_file(path, &mut bytes).await?;
     std::fs::write(file, bytes).with_context(|| file.display().to_string())?;

@@ -53,7 +53,7 @@ const TIMES: [(&str, &[&str]); 2] = [
     ),
     (
         "it stays, as a record of the past or a date of the calendar",
-        &["Erasure.imported_until", "PhoneVerdict.at", "Prepaid.charged"],
+        &["Erasure.imported_until", "PhoneVerdict.at", "Pool.changed", "Prepaid.charged"],
     ),
 ];
 

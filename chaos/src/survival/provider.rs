@@ -123,6 +123,7 @@ fn charge(view: &State, payer: TenantId, paid_s: u32) -> Option<Charge> {
         free_s: 0,
         reseller_charge: view.reseller(payer).and_then(resold),
         jurisdiction: None,
+        bundles: Default::default(),
     })
 }
 

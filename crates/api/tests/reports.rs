@@ -177,6 +177,7 @@ fn resold_call(node: &Node) -> Cdr {
         free_s: 0,
         reseller_charge,
         jurisdiction: None,
+        bundles: Default::default(),
     };
     let wholesale =
         ResellerCharge { reseller: node.tenant_id("globex"), charge: charge(300_000, None), cost: None };

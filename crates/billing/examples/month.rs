@@ -99,6 +99,7 @@ fn cdr(tenant: TenantId, nth: u32) -> Cdr {
         free_s: 0,
         reseller_charge: None,
         jurisdiction: None,
+        bundles: Default::default(),
     };
     Cdr {
         id: format!("{}-1", CallId(nth.into())),

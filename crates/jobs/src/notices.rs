@@ -8,6 +8,7 @@ mod payments;
 mod ports;
 mod prices;
 mod reader;
+mod termination;
 
 use std::time::Duration;
 
@@ -97,6 +98,7 @@ fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {
         Topic::PaymentFailed(id) => payments::failed(reader, view.commerce.payment(tenant, id)?),
         Topic::Dunning(action) => payments::dunning(reader, action)?,
         Topic::ComingPrices => prices::coming(reader)?,
+        Topic::Notice => termination::confirmed(reader)?,
         Topic::ServiceRestored => payments::restored(reader)?,
     })
 }

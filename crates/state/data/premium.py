@@ -1,10 +1,13 @@
 """Writes premium.txt: how the numbers of the world begin whose calls cost more than others.
 
     pip install phonenumbers regex && python3 premium.py > premium.txt
+    python3 premium.py mobile > mobile.txt
 
 A prefix is listed when every number that begins with it is premium rate, personal or a pager's, in every region of its country
-code. The numbering plans are those of Google's libphonenumber (Apache-2.0).
+code. With `mobile`, it lists the mobile numbers in the same way. The numbering plans are those of Google's libphonenumber (Apache-2.0).
 """
+
+import sys
 
 import phonenumbers
 import regex
@@ -13,6 +16,8 @@ from phonenumbers.phonemetadata import PhoneMetadata
 DEAR = ["premium_rate", "personal_number", "pager"]
 ORDINARY = ["fixed_line", "mobile", "toll_free", "shared_cost", "voip", "uan"]
 DEPTH = 6
+if sys.argv[1:] == ["mobile"]:
+    DEAR, ORDINARY, DEPTH = ["mobile"], [kind for kind in ORDINARY if kind != "mobile"], 4
 
 
 def patterns(code, kinds):

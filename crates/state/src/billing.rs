@@ -43,6 +43,7 @@ pub(crate) mod rate_table;
 pub mod rates;
 mod receivable;
 mod refund_room;
+mod reissue;
 pub(crate) mod reservation;
 mod reversal;
 mod sealed;
@@ -50,6 +51,7 @@ mod source;
 pub(crate) mod spend_cap;
 pub(crate) mod strict_classes;
 mod tax;
+pub(crate) mod tax_rule;
 pub(crate) mod terms;
 
 use crate::billing::money::Money;
@@ -73,8 +75,9 @@ pub(crate) use charge::nearest_second;
 pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
 pub use claims::{Claims, Creditor, CreditorBalance, UnpaidSince};
 pub use contract::{
-    AgreedPrice, Charged, Contracts, DatedPrice, Discount, PriceNotice, Returned, Settlement, TermKind,
-    TermLine,
+    AgreedPrice, BundleBalance, BundleUnit, BundleUse, Charged, Contracts, DatedPrice, Destination, Discount,
+    MinimumTerm, MinuteBundle, Notice, NoticeGiver, PriceNotice, Returned, Settlement, TermKind, TermLine,
+    TerminationQuote,
 };
 pub use dating::DatedLink;
 pub use day::{Day, LocalDay, LocalDays};
@@ -93,6 +96,7 @@ pub use period::{BillingPeriod, Books, Coverage, Legacy};
 pub(crate) use receivable::REOPENED_MS;
 pub use receivable::{PaymentStatus, Receivable};
 pub use refund_room::RefundRoom;
+pub use reissue::{Reissue, Replacement};
 pub use sealed::SealedInvoices;
 pub use source::LedgerSource;
 pub use tax::{
@@ -150,6 +154,8 @@ subject_tables! {
             reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
             /// Each tenant's reservations for active calls.
             reserved: OrdMap<TenantId, Reserved>,
+            /// The seconds of each bundle among those reservations.
+            reserved_bundles: OrdMap<(TenantId, String), u32>,
             /// The sum of the allowances under each spend cap.
             allowances_by_cap: OrdMap<String, Money>,
             /// The tenant of each sealed invoice, in blocks of the numbers that differ only in their last two digits.
@@ -165,6 +171,15 @@ subject_tables! {
 }
 
 impl Billing {
+    /// Lets each account follow a change of a plan or a tax rule.
+    pub(crate) fn follow_shared_terms(&mut self, common: &Common) {
+        let all = self.accounts.keys().copied().filter(|_| !legacy::shares_no_terms(common));
+        for tenant in Vec::from_iter(all.filter(|tenant| !common.is_moving(*tenant))) {
+            self.follow_tax_rules(common, tenant);
+            self.sync_bundles(common, tenant);
+        }
+    }
+
     /// Marks the CDRs of the calls that a restore has ended.
     pub fn note_restored_cdrs(&mut self, first: u64, count: u64) {
         self.restored_cdrs = Some((first, count));
@@ -219,7 +234,7 @@ impl Subject for Billing {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Reserved {
     pub credit: Money,
-    /// Seconds of free minutes.
+    /// Seconds of free minutes, including those of bundles.
     pub free_s: u32,
 }
 
@@ -262,6 +277,12 @@ impl Billing {
     /// Adds a call's reserved credit and free seconds to the derived totals (`sign` 1), or removes them (-1).
     pub(crate) fn update_reservations(&mut self, call: &Call, sign: i64) {
         self.add_reserved(call.tenant, Reserved { credit: Money(0), free_s: call.free_s() }, sign);
+        for (bundle, seconds) in call.bundled_s() {
+            let row = (call.tenant, bundle.to_owned());
+            let former = self.reserved_bundles.remove(&row).unwrap_or(0);
+            let sum = if sign > 0 { former.saturating_add(seconds) } else { former.saturating_sub(seconds) };
+            self.reserved_bundles.extend((sum > 0).then_some((row, sum)));
+        }
         for (reseller, credit) in call.reseller_reservations() {
             self.add_reserved(reseller, Reserved { credit, free_s: 0 }, sign);
         }
@@ -276,7 +297,7 @@ impl Billing {
     }
 
     pub(crate) fn clear_reservations(&mut self) {
-        (self.reservations, self.reserved) = (OrdMap::new(), OrdMap::new());
+        (self.reservations, self.reserved, self.reserved_bundles) = Default::default();
     }
 
     fn add_reserved(&mut self, tenant: TenantId, more: Reserved, sign: i64) {

@@ -7,7 +7,7 @@ mod action;
 mod allowance;
 pub mod bank;
 pub(crate) mod catalog;
-mod customer;
+pub(crate) mod customer;
 pub(crate) mod cutover;
 pub(crate) mod dunning;
 mod event;

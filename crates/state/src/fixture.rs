@@ -328,6 +328,7 @@ pub(crate) fn paid_attempt(state: &State, number: &str, paid_s: u32) -> Attempt 
         free_s: 0,
         reseller_charge: None,
         jurisdiction: None,
+        bundles: Default::default(),
     };
     Attempt {
         to: party(number),

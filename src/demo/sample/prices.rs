@@ -29,6 +29,7 @@ pub(super) fn charge(view: &State, tenant: TenantId, number: &str, paid_s: u32) 
         free_s: 0,
         reseller_charge: view.reseller(tenant).and_then(of_reseller),
         jurisdiction: None,
+        bundles: Default::default(),
     })
 }
 

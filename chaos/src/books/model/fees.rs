@@ -206,6 +206,7 @@ impl Model {
             let extensions = if has_left { 0 } else { service.extensions };
             items.push(("Surcharge", "", if per == "number" { dids } else { extensions }, *price));
         }
+        items.retain(|_| !service.is_terminated || self.is_version_4);
         let billed = items.into_iter().filter(|(.., quantity, price)| *quantity > 0 && *price > 0);
         billed.map(|(line, name, quantity, price)| ((line, name.to_owned()), (quantity, price))).collect()
     }

@@ -60,6 +60,7 @@ impl Shell {
             free_s: 0,
             reseller_charge: reseller.and_then(resold),
             jurisdiction: None,
+            bundles: Default::default(),
         })
     }
 

@@ -31,7 +31,7 @@ macro_rules! commands {
 // Among the others, `Invoice` belongs to version 2, and `Time` is tested with the account's calendar. `MoveCall`
 // reserves credit as `Checkpoint` does, and `ConfigureIf` and `Trash` make the changes of `Configure`. An SMS `Receipt`
 // and `Expire` refund a message as `Report` does, and `Stream` is rated as a call. `Survival` has its own simulation,
-// and `InvoiceNow` is in the random years of the tests for fees in advance.
+// and `InvoiceNow`, `GiveNotice` and `Reissue` are in the random years of contracts, in `tandem-billing`.
 commands! {
     Command {
         generated: RaiseApplyVersion Configure CreateCall Checkpoint EndCall Salvage PostEntry OpenPeriods Rerate;
@@ -49,7 +49,8 @@ commands! {
         generated: PlaceOrder CancelOrder ReportDelivery SubmitPort UpdatePort StartPayment ReportPayment
             RefundPayment SetPaymentSettings SetStanding IssueCreditNote CancelNextPlan;
         others: CreatePort EditPort AddPortDocument CommentOnPort CancelPort CancelPayment RemoveCard LiftProbation
-            PostponeDunning SetFrozen Take ShipOrder SetDeliveryAddress AddPortRequirements Cutover;
+            PostponeDunning SetFrozen Take ShipOrder SetDeliveryAddress AddPortRequirements Cutover GiveNotice
+            WithdrawNotice Reissue;
     }
     LedgerAction {
         generated: Charge WriteOff RefundCall Reverse;

@@ -9,6 +9,7 @@ pub(crate) mod payments;
 mod quotes;
 pub(crate) mod signup;
 pub(crate) mod standing;
+mod termination;
 
 use std::cmp::Reverse;
 
@@ -32,6 +33,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     quotes::add_to(table);
     signup::add_to(table);
     standing::add_to(table);
+    termination::add_to(table);
 }
 
 /// Commits an action, and moves the session's view past it. Returns the ID of the record that it created, if any.

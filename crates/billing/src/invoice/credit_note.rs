@@ -175,6 +175,7 @@ impl Statement {
             prepaid: Amount::rounded(Money(0), self.total.places()),
             brought_forward: None,
             overdue: None,
+            replaces: None,
             due_earlier: Default::default(),
             ..self
         };

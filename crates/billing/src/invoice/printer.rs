@@ -1,5 +1,7 @@
 //! Lays out a [`Statement`] and renders it as PDF. Issued PDFs are stored, so this layout may change.
 
+mod account;
+
 use std::collections::BTreeMap;
 
 use krilla::image::Image;
@@ -14,7 +16,7 @@ use super::sheet::{
     render,
 };
 use super::tax::category_title;
-use super::{Amount, ConvertedTax, Line, Party, Statement, TaxLine};
+use super::{Amount, ConvertedTax, CorrectedInvoice, Line, Party, Statement, TaxLine};
 
 const TEXT: Style = Style { size: 9.5, is_bold: false, grey: 20 };
 const STRONG: Style = Style { is_bold: true, ..TEXT };
@@ -55,7 +57,10 @@ impl Printer {
     /// Renders a statement, as a preview if it has no number. `logo` is a data URL or empty. Returns `None` only if the
     /// PDF library fails.
     pub fn print(&mut self, statement: &Statement, number: Option<&str>, logo: &str) -> Option<Printed> {
-        let (pages, has_replaced) = lay_out(&self.fonts, statement, number);
+        self.render(lay_out(&self.fonts, statement, number), logo)
+    }
+
+    fn render(&mut self, (pages, has_replaced): (Vec<Page>, bool), logo: &str) -> Option<Printed> {
         let image = self.logos.entry(logo.to_owned()).or_insert_with(|| load_logo(logo));
         let with_logo = image.as_ref().and_then(|image| render(&pages, Some(image)));
         let is_faithful = !has_replaced && (logo.is_empty() || with_logo.is_some());
@@ -75,18 +80,13 @@ pub fn check_logo(url: &str) -> Result<(), ValidationError> {
 
 /// Returns the pages, and whether a character was replaced.
 pub(super) fn lay_out(fonts: &Fonts, statement: &Statement, number: Option<&str>) -> (Vec<Page>, bool) {
-    let mut setter = Typesetter { fonts, has_replaced: false };
-    let footer = setter.block(FULL_WIDTH, SMALL, &statement.foot);
-    let bottom = PAGE_NUMBER_TOP - footer.height() - 4.0 * GAP;
-    let mut layout = Layout { statement, setter, full: Vec::new(), page: Page::default(), y: TOP, bottom };
     let preview = || statement.locale().tr("Invoice preview").to_owned();
     let title = number.map_or_else(preview, |number| statement.heading(number));
-    layout.addresses();
-    layout.heading(&title);
-    layout.table();
-    layout.totals();
-    layout.notes(number.unwrap_or_default());
-    layout.finish(&title, &footer)
+    Layout::fill(fonts, statement, &title, |layout| {
+        layout.table();
+        layout.totals();
+        layout.notes(number.unwrap_or_default());
+    })
 }
 
 /// Names a line's taxes, unless all lines have the same.
@@ -179,6 +179,24 @@ struct Layout<'a> {
 }
 
 impl Layout<'_> {
+    /// Lays out a body between the statement's heading and its footer.
+    fn fill(
+        fonts: &Fonts,
+        statement: &Statement,
+        title: &str,
+        body: impl FnOnce(&mut Layout<'_>),
+    ) -> (Vec<Page>, bool) {
+        let mut setter = Typesetter { fonts, has_replaced: false };
+        let footer = setter.block(FULL_WIDTH, SMALL, &statement.foot);
+        let bottom = PAGE_NUMBER_TOP - footer.height() - 4.0 * GAP;
+        let mut layout =
+            Layout { statement, setter, full: Vec::new(), page: Page::default(), y: TOP, bottom };
+        layout.addresses();
+        layout.heading(title);
+        body(&mut layout);
+        layout.finish(title, &footer)
+    }
+
     /// Starts a new page unless `height` fits on this one. Returns whether it did.
     fn make_room(&mut self, height: f32) -> bool {
         let is_full = self.y + height > self.bottom;
@@ -237,20 +255,24 @@ impl Layout<'_> {
     }
 
     fn heading(&mut self, title: &str) {
-        let Statement { issued, from, until, due, buyer_reference, corrects, .. } = self.statement;
+        let Statement {
+            issued, from, until, due, buyer_reference, corrects, replaces, customer_number, ..
+        } = self.statement;
         self.texts([(FULL_WIDTH, TITLE, title)]);
         self.y += GAP;
         let t = self.statement.locale();
         let (first, last) = (t.day(from), t.day(until));
-        let corrected = corrects.as_ref().map(|one| {
+        let earlier = |one: &CorrectedInvoice| {
             t.tr_with("Invoice {number} of {day}", &[("number", &one.number), ("day", &t.day(&one.issued))])
-        });
+        };
         let due = due.as_ref().filter(|_| self.statement.balance_due().value() > Money(0));
         let facts = [
             (t.tr("Date"), Some(t.day(issued))),
             (t.tr("Period"), Some(t.tr_with("{first} to {last}", &[("first", &first), ("last", &last)]))),
             (t.tr("Due date"), due.map(|due| t.day(due))),
-            (t.tr("Corrects"), corrected),
+            (t.tr("Corrects"), corrects.as_ref().map(earlier)),
+            (t.tr("Replaces"), replaces.as_ref().map(earlier)),
+            (t.tr("Customer number"), Some(customer_number.clone()).filter(|text| !text.is_empty())),
             (t.tr("Your reference"), Some(buyer_reference.clone()).filter(|text| !text.is_empty())),
         ];
         for (label, value) in facts.iter().filter_map(|(label, value)| Some((*label, value.as_deref()?))) {

@@ -87,6 +87,12 @@ pub struct Statement {
     /// The language of the lines and of the PDF. `None` for English.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub language: Option<Language>,
+    /// An older document has none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub customer_number: String,
+    /// The wrong invoice whose place this one takes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<CorrectedInvoice>,
 }
 
 /// The legal identity of the seller or the buyer. A text that is not configured is empty.
@@ -130,7 +136,6 @@ impl Statement {
         let builder =
             MonthLines { state, tenant, month, zone: &zone, currency, treatment: &period.treatment, t };
         let mut statement = Statement {
-            address: vec![printed_name(config).to_owned()],
             language: t.language(),
             issued: date_at(state, tenant, &creditor, state.time).to_string(),
             from: day(&zone, period.from, false),
@@ -139,12 +144,21 @@ impl Statement {
         };
         statement.add_up(builder.all(charges), &period.treatment);
         statement.repeat_lines(&builder, charges);
-        if let Some(issuer) = state.find::<Issuer>(TenantId::PROVIDER, &period.treatment.issuer) {
-            statement.set_seller(issuer);
-            statement.set_buyer(state.billing.recipient(state, tenant).cloned().unwrap_or_default());
-            statement.converted_tax = statement.convert_tax(state, issuer);
-        }
+        statement.set_parties(state, tenant, &period.treatment.issuer);
         Some(statement)
+    }
+
+    /// Names the parties as they are now. Call it when the taxes are known.
+    pub(super) fn set_parties(&mut self, state: &State, tenant: TenantId, issuer: &str) {
+        self.address =
+            state.tenant(tenant).map(|config| printed_name(config).to_owned()).into_iter().collect();
+        if let Some(issuer) = state.find::<Issuer>(TenantId::PROVIDER, issuer) {
+            let settings = state.billing.recipient(state, tenant).cloned().unwrap_or_default();
+            self.customer_number = settings.customer_number(tenant);
+            self.set_seller(issuer);
+            self.set_buyer(settings);
+            self.converted_tax = self.convert_tax(state, issuer);
+        }
     }
 
     /// A statement without parties, dates and lines.
@@ -186,6 +200,8 @@ impl Statement {
             due_earlier: BTreeMap::new(),
             converted_tax: None,
             language: None,
+            customer_number: String::new(),
+            replaces: None,
         }
     }
 
@@ -282,9 +298,18 @@ impl Statement {
         let request = without_sooner(self.balance_due()).map(|amount| {
             t.tr_with("Please pay {amount} by {day}.", &[("amount", &money(amount)), ("day", &t.day(due))])
         });
-        let included = self.brought_forward.and_then(without_sooner).map(|amount| {
-            t.tr_with("That includes {amount} brought forward.", &[("amount", &money(amount))])
-        });
+        let included = match self.total.value() < Money(0) && !self.is_of_format_4() {
+            true => self.brought_forward.map(|_| {
+                let amount = money(self.total.negated());
+                t.tr_with(
+                    "This credit of {amount} is set against your earlier invoices.",
+                    &[("amount", &amount)],
+                )
+            }),
+            false => self.brought_forward.and_then(without_sooner).map(|amount| {
+                t.tr_with("That includes {amount} brought forward.", &[("amount", &money(amount))])
+            }),
+        };
         let overdue = self.overdue.map(|amount| {
             t.tr_with(
                 "{amount} from earlier invoices is overdue. Please pay that at once.",

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use std::sync::LazyLock;
 
 use tandem_state::names::fold;
+use tandem_state::numbers::class::NUMBERING_PLANS;
 use tandem_state::without_national_prefix;
 
 /// The calling codes that belong to no country.
@@ -36,8 +37,7 @@ static PLANS: LazyLock<BTreeMap<&'static str, Plan>> = LazyLock::new(|| {
         Some((code, Plan { exit, has_trunk_prefix: trunk != "-" && code != "1", lengths }))
     };
     let global = |code| (code, Plan { exit: "00", has_trunk_prefix: false, lengths: 6..=12 });
-    let countries =
-        include_str!("../../../switching/src/routing/numbering_plans.txt").lines().filter_map(plan);
+    let countries = NUMBERING_PLANS.lines().filter_map(plan);
     countries.chain(GLOBAL_CODES.split(' ').map(global)).collect()
 });
 

@@ -76,6 +76,8 @@ pub const DAY_MS: u64 = 24 * 3_600_000;
 pub const SPEND_CAPS_MAX: usize = 200;
 /// Exchange rates of the provider.
 pub const EXCHANGE_RATES_MAX: usize = 1_000;
+/// Tax rules of the provider.
+pub const TAX_RULES_MAX: usize = 1_000;
 /// CDR feeds.
 pub const CDR_FEEDS_MAX: usize = 100;
 /// User accounts.

@@ -125,7 +125,7 @@ fn sum_documents<'a>(invoices: impl Iterator<Item = &'a Invoice>) -> DocumentSum
     for invoice in invoices {
         let Some(coverage) = &invoice.coverage else { continue };
         (sums.total, sums.tax) = (sums.total.plus(invoice.total), sums.tax.plus(invoice.tax()));
-        if invoice.corrects.is_empty() && coverage.first <= coverage.last {
+        if invoice.corrects.is_empty() && invoice.replaces.is_none() && coverage.first <= coverage.last {
             ranges.push((&invoice.issuer, coverage.first, coverage.last, &invoice.number));
         }
     }

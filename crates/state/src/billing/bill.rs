@@ -138,6 +138,22 @@ pub(crate) fn issue_credit_note(
     (amount, reason): (Money, &str),
     files: &InvoiceFiles,
 ) -> Result<(), Refusal> {
+    let (facts, left) = book_credit_note(state, step, invoice, (amount, reason), files)?;
+    let Some(tenant) = state.billing.owner_of_invoice(&state.common, invoice) else { return Ok(()) };
+    let share = if files.reversed.is_empty() { (amount, left) } else { credited_advance(files) };
+    state.billing.credit_advance(&state.common, step, (tenant, invoice, &facts), share);
+    state.use_dated_credit(step, tenant, (invoice, amount, files.date));
+    Ok(())
+}
+
+/// Stores a credit note and posts its entries. Returns their facts, and what was left of the invoice before.
+pub(super) fn book_credit_note(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    invoice: &str,
+    (amount, reason): (Money, &str),
+    files: &InvoiceFiles,
+) -> Result<(Facts, Money), Refusal> {
     check_non_blank_len("reason", reason, ACTION_MAX)?;
     let known = state.find::<Invoice>(TenantId::PROVIDER, invoice);
     let known = known.ok_or_else(|| Refusal::NoSuch(format!("invoice {invoice}")))?.clone();
@@ -193,10 +209,7 @@ pub(crate) fn issue_credit_note(
             (&facts, files.date),
         );
     }
-    let share = if files.reversed.is_empty() { (amount, left) } else { credited_advance(files) };
-    state.billing.credit_advance(&state.common, step, (tenant, invoice, &facts), share);
-    state.use_dated_credit(step, tenant, (invoice, amount, files.date));
-    Ok(())
+    Ok((facts, left))
 }
 
 /// The amount of an invoice's lines in advance that a credit note names, and what was left of them before.
@@ -335,7 +348,7 @@ impl Billing {
 }
 
 /// The net amount of each surcharge on a document.
-fn stated_surcharges(files: &InvoiceFiles) -> BTreeMap<String, Money> {
+pub(super) fn stated_surcharges(files: &InvoiceFiles) -> BTreeMap<String, Money> {
     let parts =
         files.parts.iter().filter(|part| part.product == ChargeKind::Surcharge && !part.name.is_empty());
     sums_by_name(
@@ -373,7 +386,7 @@ fn fee_debits(
     std::iter::once(fees).chain(surcharges).collect()
 }
 
-fn store_invoice(
+pub(super) fn store_invoice(
     state: &mut State,
     step: &mut ApplyStep<'_>,
     files: &InvoiceFiles,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use tandem_encoding::Record;
 
-use super::Exposure;
+use super::{BundleUse, Exposure};
 use crate::billing::money::{Money, Tariff};
 use crate::billing::origin::Jurisdiction;
 use crate::calls::{Attempt, Call, CallDirection};
@@ -47,6 +47,8 @@ pub struct Charge {
     /// Set for a call between two US states, or within one. It applies to the reseller's charge too.
     #[n(10, since = 6)]
     pub jurisdiction: Option<Jurisdiction>,
+    #[n(11, since = 7)]
+    pub bundles: BundleUse,
 }
 
 /// The charge for the same attempt one level up, to a reseller.
@@ -114,6 +116,12 @@ impl Charge {
         std::iter::successors(self.reseller_charge.as_deref(), |below| {
             below.charge.reseller_charge.as_deref()
         })
+    }
+
+    /// Only `apply` gives out free seconds, so a reported charge gets those of the stored one.
+    pub(crate) fn keep_free_time_of(&mut self, stored: Option<&Charge>) {
+        self.free_s = stored.map_or(0, |one| one.free_s);
+        self.bundles.keep_parts_of(stored.map(|one| &one.bundles));
     }
 
     fn after_free_minutes(&self) -> Charge {
@@ -194,6 +202,13 @@ impl Call {
         self.attempts.values().fold(0, |sum, attempt| sum.saturating_add(attempt.free_s()))
     }
 
+    /// The bundles' parts of those seconds.
+    pub(crate) fn bundled_s(&self) -> impl Iterator<Item = (&str, u32)> {
+        self.attempts
+            .values()
+            .flat_map(|one| one.charge.iter().flat_map(|charge| charge.bundles.within(one.free_s())))
+    }
+
     /// Raises the paid seconds of these attempts.
     pub(crate) fn extend_paid_time(&mut self, paid_s: &BTreeMap<u32, u32>) {
         for (number, paid_s) in paid_s {
@@ -209,7 +224,8 @@ impl Call {
             let reserved = former.attempts.get(&attempt.number).and_then(|known| known.charge.as_ref());
             let Some((charge, reserved)) = attempt.charge.as_mut().zip(reserved) else { continue };
             was_higher |= charge.paid_s > reserved.paid_s;
-            (charge.paid_s, charge.free_s) = (reserved.paid_s, reserved.free_s);
+            charge.paid_s = reserved.paid_s;
+            charge.keep_free_time_of(Some(reserved));
         }
         was_higher
     }
@@ -265,6 +281,7 @@ mod tests {
             free_s: 0,
             reseller_charge: None,
             jurisdiction: None,
+            bundles: Default::default(),
         }
     }
 

@@ -1,7 +1,11 @@
-//! The terms on which monthly fees are sold: in advance, at dated or agreed prices, and with discounts (decision 0177).
+//! The terms on which plans are sold: in advance, at dated or agreed prices, with discounts, bundles of minutes, a
+//! minimum term and a notice period (decision 0177).
 
+pub(super) mod bundles;
+mod commitment;
 mod credits;
 mod discount;
+mod notice;
 mod prepaid;
 mod prices;
 
@@ -11,16 +15,42 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+pub use self::bundles::{BundleBalance, BundleUnit, BundleUse, Destination, MinuteBundle};
+pub use self::commitment::{MinimumTerm, TerminationQuote};
 pub use self::credits::Returned;
 pub use self::discount::Discount;
-pub use self::prepaid::{Contracts, Settlement, TermKind, TermLine};
+pub use self::notice::{Notice, NoticeGiver};
+pub use self::prepaid::{Settlement, TermKind, TermLine};
 pub use self::prices::{AgreedPrice, DatedPrice, PriceNotice};
 use super::{Account, Day, FeeItem, FeeKind};
 use crate::bounds::DAY_MS;
 use crate::config::{Common, Plan, Product, ValidationError};
 use crate::ids::{ClusterTime, TenantId};
+use crate::tables::OrdMap;
 
 const PERIODS: [u32; 4] = [1, 3, 6, 12];
+
+/// The state of an account's contract.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct Contracts {
+    #[n(1)]
+    prepaid: prepaid::Prepayments,
+    /// The coming prices of which the tenant has been told.
+    #[n(2)]
+    announced: Vec<PriceNotice>,
+    #[n(3)]
+    returned: OrdMap<String, Vec<Returned>>,
+    #[n(4)]
+    pools: OrdMap<String, bundles::Pool>,
+    /// The last day of each plan's minimum term.
+    #[n(5)]
+    minimum_terms: OrdMap<String, Day>,
+    #[n(6)]
+    notice: Option<Notice>,
+    /// A port order has kept the service running after the notice's last day.
+    #[n(7)]
+    is_extended: bool,
+}
 
 /// When a monthly fee is charged: `in_arrears` at the end of its month, or `in_advance` at the start of its period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -49,12 +79,12 @@ impl Charged {
     }
 }
 
-impl Common {
-    /// The months for which an item is paid in advance at a time. A plan's terms hold for its extensions too.
-    pub fn months_in_advance(&self, item: &FeeItem) -> u32 {
-        let plan = || self.find::<Plan>(TenantId::PROVIDER, &item.name);
-        let product = || self.find::<Product>(TenantId::PROVIDER, &item.name);
-        match item.kind {
+impl FeeItem {
+    /// The months for which it is paid in advance at a time. A plan's terms hold for its extensions too.
+    pub fn months_in_advance(&self, common: &Common) -> u32 {
+        let plan = || common.find::<Plan>(TenantId::PROVIDER, &self.name);
+        let product = || common.find::<Product>(TenantId::PROVIDER, &self.name);
+        match self.kind {
             FeeKind::Plan | FeeKind::Extensions => {
                 plan().map_or(0, |one| Charged::months(one.charged, one.period_months))
             }
@@ -89,6 +119,16 @@ impl Month {
     fn plus(self, months: usize) -> Month {
         let months = i32::try_from(months).unwrap_or(0).months();
         Month { first: self.first.date().saturating_add(months).into() }
+    }
+
+    /// The last days of a month of `whole` milliseconds in which `units` came to `unit_ms`, and those units. A use that
+    /// does not fit that, as one that came and went, counts as one unit in the whole month.
+    fn days_of_change(self, whole: u64, unit_ms: u64, units: u32) -> ((Day, Day), u32) {
+        // The month can have lost an hour to summer time.
+        const SLACK_MS: u64 = 3_600_000;
+        let before = unit_ms.checked_div(units.into()).and_then(|lasted| whole.checked_sub(lasted));
+        let first = |ms: u64| self.first.plus(((ms + SLACK_MS) / DAY_MS).cast_signed()).min(self.last());
+        before.map_or(((self.first, self.last()), 1), |ms| ((first(ms), self.last()), units))
     }
 
     fn last(self) -> Day {

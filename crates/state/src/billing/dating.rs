@@ -56,7 +56,7 @@ impl Account {
         self.days.map_or(Day::in_utc(now), |days| days.issuer.day_from(now))
     }
 
-    fn tenants_day(&self, now: ClusterTime) -> Day {
+    pub(super) fn tenants_day(&self, now: ClusterTime) -> Day {
         let is_closing = now.since_ms(self.month.ends) < CLOSING_LAG_MS;
         let now = if is_closing { now.min(ClusterTime(self.month.ends.0.saturating_sub(1))) } else { now };
         self.days.map_or(Day::in_utc(now), |days| days.tenant.day_from(now))
@@ -114,15 +114,13 @@ impl Billing {
         let today = self.accounts.get(&tenant)?.issuers_day(common.time);
         day.filter(|_| !legacy::predates_dates(common)).map(|day| day.min(today))
     }
-}
 
-impl State {
     /// Refuses a closing that would open a seller's books again.
     pub fn check_closing(&self, (seller, issuer): (TenantId, &str), until: Day) -> Result<(), Refusal> {
         let reseller = (seller != TenantId::PROVIDER).then_some(seller);
         let closed = match issuer {
-            "" => self.billing.closed_books.get(&(seller, String::new())).copied().unwrap_or_default(),
-            _ => self.billing.open_from(&Creditor { issuer: issuer.to_owned(), reseller }),
+            "" => self.closed_books.get(&(seller, String::new())).copied().unwrap_or_default(),
+            _ => self.open_from(&Creditor { issuer: issuer.to_owned(), reseller }),
         };
         let why = || reason!(WrongState, "the books are closed until {closed}, and cannot be opened again");
         if until < closed { Err(Refusal::Conflict(why())) } else { Ok(()) }
@@ -146,7 +144,7 @@ pub(crate) fn close_books(
     if until > Day::in_utc(state.clock.confirmed(step.now)).plus(1) {
         return Err(invalid("until", reason!(OutOfRange, "must not be after today")));
     }
-    state.check_closing((seller, issuer), until)?;
+    state.billing.check_closing((seller, issuer), until)?;
     state.billing.closed_books.insert((seller, issuer.to_owned()), until);
     let subject = if issuer.is_empty() { "all books".to_owned() } else { format!("the books of {issuer}") };
     step.effects.push(Publication::Audit(format!("close {subject} until {until}")));

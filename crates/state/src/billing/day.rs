@@ -101,6 +101,12 @@ impl LocalDay {
         self.day.plus(days.try_into().unwrap_or(0))
     }
 
+    /// Takes each other day to have 24 hours.
+    pub(super) fn end_of(self, day: Day) -> ClusterTime {
+        let ms = (i64::from(day.0) - i64::from(self.day.0)).saturating_mul(DAY_MS.cast_signed());
+        ClusterTime(self.ends.0.saturating_add_signed(ms))
+    }
+
     /// The day of a time that is not before this day.
     pub(super) fn day_from(self, time: ClusterTime) -> Day {
         self.day_at(time).max(self.day)

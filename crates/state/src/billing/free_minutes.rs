@@ -1,9 +1,13 @@
-//! A tenant's free minutes in the running month. A plan that the tenant orders gives them as it is billed: pro rata.
+//! A tenant's free minutes in the running month, and their allocation to calls. A plan that the tenant orders gives
+//! them as it is billed: pro rata.
+
+use std::collections::BTreeMap;
 
 use tandem_encoding::Record;
 
 use crate::billing::money::Money;
-use crate::billing::{Account, Billing, legacy};
+use crate::billing::{Account, Billing, Charge, Destination, MinuteBundle, legacy};
+use crate::calls::{Call, Cdr};
 use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
 
@@ -37,23 +41,102 @@ impl Account {
 }
 
 impl Billing {
-    /// This month's free seconds, used or not. An account beyond its credit limit has none, and so has any at a
-    /// node without a quorum.
-    pub fn free_seconds(&self, common: &Common, tenant: TenantId) -> u32 {
-        if common.lone().is_some() {
-            return 0;
-        }
-        let seconds = whole_month_s(common, tenant);
-        let account = self.accounts.get(&tenant).filter(|_| !legacy::grants_unpaid_minutes(common));
-        let Some(account) = account else { return seconds };
-        let is_unpaid = self.awaited_credit(tenant).is_some() || self.overdraft(common, tenant) > Money(0);
-        if is_unpaid { 0 } else { account.free_seconds(seconds) }
+    /// An account beyond its credit limit has no free minutes, and neither has any at a node without a quorum.
+    fn withholds_minutes(&self, common: &Common, tenant: TenantId) -> bool {
+        let is_unpaid = || self.awaited_credit(tenant).is_some() || self.overdraft(common, tenant) > Money(0);
+        common.lone().is_some() || (!legacy::grants_unpaid_minutes(common) && is_unpaid())
     }
 
-    /// Those that no call has used or reserved.
-    pub(super) fn unused_free_seconds(&self, common: &Common, tenant: TenantId) -> u32 {
-        let used = self.accounts.get(&tenant).map_or(0, |account| account.free_s);
-        self.free_seconds(common, tenant).saturating_sub(used.saturating_add(self.reserved_by(tenant).free_s))
+    /// This month's seconds of the plan's `free_minutes`, used or not.
+    pub fn free_seconds(&self, common: &Common, tenant: TenantId) -> u32 {
+        let seconds =
+            if self.withholds_minutes(common, tenant) { return 0 } else { whole_month_s(common, tenant) };
+        let account = self.accounts.get(&tenant).filter(|_| !legacy::grants_unpaid_minutes(common));
+        account.map_or(seconds, |account| account.free_seconds(seconds))
+    }
+
+    /// The bundles that cover a number and then the plan's `free_minutes`, which have no name. Each has the seconds that
+    /// no call has used or reserved.
+    fn unused<'a>(&self, common: &'a Common, tenant: TenantId, to: Destination<'_>) -> Vec<(&'a str, u32)> {
+        let mut all = self.unused_bundles(common, tenant, to);
+        all.retain(|_| !self.withholds_minutes(common, tenant));
+        if common.free_plan(tenant).is_some_and(|plan| plan.free_classes.contains(&to.class)) {
+            let bundles = self
+                .reserved_bundles
+                .range((tenant, String::new())..)
+                .take_while(|((of, _), _)| *of == tenant);
+            let reserved =
+                bundles.fold(self.reserved_by(tenant).free_s, |rest, (_, part)| rest.saturating_sub(*part));
+            let used = self.accounts.get(&tenant).map_or(0, |account| account.free_s);
+            all.push(("", self.free_seconds(common, tenant).saturating_sub(used.saturating_add(reserved))));
+        }
+        all
+    }
+
+    /// The free seconds left this month for calls to a number.
+    pub fn free_seconds_left(&self, common: &Common, tenant: TenantId, to: Destination<'_>) -> u32 {
+        self.unused(common, tenant, to).into_iter().fold(0, |sum, (_, left)| sum.saturating_add(left))
+    }
+
+    /// Makes up to `seconds` of a charge free. `taken` has what the same command has given to other attempts.
+    fn give_free_seconds<'a>(
+        &self,
+        common: &'a Common,
+        (tenant, number): (TenantId, &str),
+        (charge, seconds): (&mut Charge, u32),
+        taken: &mut BTreeMap<&'a str, u32>,
+    ) {
+        let to = Destination { number, class: charge.class, is_mobile: charge.bundles.is_mobile };
+        for (name, unused) in self.unused(common, tenant, to) {
+            let taken = taken.entry(name).or_default();
+            let more = seconds.saturating_sub(charge.free_s).min(unused.saturating_sub(*taken));
+            (charge.free_s, *taken) = (charge.free_s + more, *taken + more);
+            if more > 0 && !name.is_empty() {
+                charge.bundles.add(name, more);
+            }
+        }
+    }
+
+    /// Allocates the remaining free minutes to open attempts, up to each one's paid duration.
+    pub(super) fn allocate_free_minutes(&self, common: &Common, former: &Call, call: &mut Call) {
+        if common.free_plan(call.tenant).is_none() && MinuteBundle::of(common, call.tenant).next().is_none() {
+            return;
+        }
+        let mut taken = BTreeMap::new();
+        for attempt in call.attempts.values_mut() {
+            let is_open = attempt.end.is_none() || !former.attempts.contains_key(&attempt.number);
+            let Some(charge) = attempt.charge.as_mut() else { continue };
+            if common.is_own_trunk(&attempt.trunk) {
+                charge.keep_free_time_of(None);
+            } else if is_open {
+                let paid_s = charge.paid_s;
+                self.give_free_seconds(
+                    common,
+                    (call.tenant, &attempt.to.number),
+                    (charge, paid_s),
+                    &mut taken,
+                );
+            }
+        }
+    }
+
+    /// Gives free minutes to a call that a node has carried alone.
+    pub(super) fn use_free_minutes(&self, common: &Common, cdr: &mut Cdr) {
+        let charge = cdr.charge.as_mut().filter(|_| !common.is_own_trunk(&cdr.trunk));
+        let Some((charge, answer)) = charge.zip(cdr.answer) else { return };
+        let seconds = cdr.billed_s.min(charge.paid_s);
+        let to =
+            Destination { number: &cdr.to.number, class: charge.class, is_mobile: charge.bundles.is_mobile };
+        if !self.unused(common, cdr.tenant, to).is_empty() {
+            charge.keep_free_time_of(None);
+            self.give_free_seconds(
+                common,
+                (cdr.tenant, &cdr.to.number),
+                (charge, seconds),
+                &mut BTreeMap::new(),
+            );
+            cdr.cost = cdr.cost.min(charge.price(answer, seconds));
+        }
     }
 
     /// How far the balance is beyond the credit limit.

@@ -122,6 +122,10 @@ pub struct Invoice {
     #[n(27, since = 6)]
     #[serde(skip)]
     pub earlier_refunds: Money,
+    /// Set if it takes the place of a wrong invoice, whose coverage it has.
+    #[n(28, since = 7)]
+    #[serde(skip)]
+    pub replaces: Option<Box<super::Replacement>>,
 }
 
 impl Invoice {

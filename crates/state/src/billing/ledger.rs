@@ -437,8 +437,9 @@ impl Books {
             // A month that was billed without an invoice had no issuer and no tax.
             None => (corrected.at < self.billed_before).then(Arc::default),
         };
-        let original =
-            corrected.treatment.clone().or_else(invoiced).or_else(|| self.first_treatment.clone())?;
+        let replaced = common.invoice_with(tenant, corrected).and_then(|invoice| invoice.replaces.as_ref());
+        let booked = replaced.map(|one| &one.treatment).or(corrected.treatment.as_ref());
+        let original = booked.cloned().or_else(invoiced).or_else(|| self.first_treatment.clone())?;
         if !original.is_invoiced() || common.find::<Issuer>(TenantId::PROVIDER, &original.issuer).is_some() {
             return Some(original);
         }

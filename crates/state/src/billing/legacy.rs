@@ -72,6 +72,10 @@ crate::before_version! { 7:
     pub(super) fn keeps_bad_debts;
     /// A new customer's plan misses a reseller's price that comes later in the same command.
     pub(super) fn prices_plans_in_order;
+    /// There are no tax rules and no bundles of minutes.
+    pub(super) fn shares_no_terms;
+    /// A terminated tenant pays for the plans and numbers that an apply file gives it again.
+    pub(super) fn bills_terminated_tenants;
 }
 
 /// Before 6, an account cannot open with more debt than its credit limit, as an exported one may have.

@@ -158,6 +158,7 @@ impl Billing {
 
     /// Starts, changes and stops the meters of a tenant, and its reseller's for it, to match its configuration.
     pub(crate) fn sync_meters(&mut self, common: &Common, commerce: &Commerce, tenant: TenantId) {
+        self.sync_bundles(common, tenant);
         for payer in std::iter::once(tenant).chain(common.reseller(tenant)) {
             self.set_meters(
                 common,
@@ -173,6 +174,35 @@ impl Billing {
                 common.time,
             );
         }
+    }
+
+    /// The running meters of a tenant, and its reseller's for it.
+    pub(super) fn running_fees(&self, common: &Common, tenant: TenantId) -> Vec<(MeterKey, Meter)> {
+        let of = |payer| {
+            self.meters_from(payer, tenant).take_while(move |((by, of, _), _)| (*by, *of) == (payer, tenant))
+        };
+        let all = std::iter::once(tenant).chain(common.reseller(tenant)).flat_map(of);
+        all.filter(|(_, meter)| meter.quantity > 0).map(|(key, meter)| (key.clone(), meter.clone())).collect()
+    }
+
+    /// Moves the end of the fees that have just stopped back to `at`. `running` has the meters from before that.
+    pub(super) fn backdate_ends(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        running: Vec<(MeterKey, Meter)>,
+        at: ClusterTime,
+    ) {
+        for (key, mut meter) in
+            running.into_iter().filter(|((.., item), _)| !has_left_quota(common, tenant, item, false))
+        {
+            if let Some(stopped) = self.meters.get_mut(&key).filter(|one| one.quantity == 0) {
+                meter.accrue(at.min(stopped.changed));
+                *stopped = Meter { quantity: 0, ..meter };
+            }
+        }
+        let plans = self.accounts.get_mut(&tenant).into_iter().flat_map(|account| &mut account.subscriptions);
+        plans.filter(|one| one.until > Some(at)).for_each(|one| one.until = Some(at.max(one.since)));
     }
 
     /// Stops the meters that `payer` has for `user`.
@@ -351,7 +381,7 @@ fn billable_items(
     more: MoreLines,
 ) -> Billable {
     let mut items = Billable::new();
-    let active = common.tenant(user).filter(|tenant| !tenant.is_staged());
+    let active = common.tenant(user).filter(|_| super::month::has_fees(common, commerce, user));
     let Some(terms) = active.and_then(|tenant| tenant.account.as_deref()) else {
         return items;
     };

@@ -6,7 +6,7 @@ use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::billing::period::Unbilled;
 use crate::billing::{Billing, BillingPeriod, ClosedMonth, PlanSubscription, legacy};
-use crate::commerce::{Commerce, OrderState};
+use crate::commerce::{Commerce, OrderState, Standing};
 use crate::config::{Common, Mail, Plan};
 use crate::ids::*;
 use crate::outcome::Refusal;
@@ -15,15 +15,22 @@ use crate::tables::State;
 /// Before version 5, the most closed months that an account keeps until they are invoiced.
 const CLOSED_MAX: usize = 24;
 
+/// Whether a tenant pays monthly fees at present.
+pub(super) fn has_fees(common: &Common, commerce: &Commerce, tenant: TenantId) -> bool {
+    let is_terminated = commerce.customer(tenant).standing() == Standing::Terminated;
+    !common.is_staged(tenant) && (!is_terminated || legacy::bills_terminated_tenants(common))
+}
+
 impl Billing {
     /// Starts and ends the tenant's subscriptions, as of now, to match its configured plans.
     pub(crate) fn sync_plan_subscriptions(
         &mut self,
         common: &Common,
+        commerce: &Commerce,
         step: &ApplyStep<'_>,
         tenant: TenantId,
     ) {
-        let active = common.tenant(tenant).filter(|config| !config.is_staged());
+        let active = common.tenant(tenant).filter(|_| has_fees(common, commerce, tenant));
         let plans = active.and_then(|config| config.account.as_ref()).map(|terms| &terms.plans);
         let wanted: Vec<(String, Money)> = plans
             .into_iter()
@@ -34,9 +41,11 @@ impl Billing {
         // After time was set back, a change must not reach into the time that the month's earlier plans have.
         let changes = account.subscriptions.iter().map(|had| had.until.unwrap_or(had.since));
         let now = changes.filter(|_| !legacy::overlaps_plans(common)).fold(step.now, ClusterTime::max);
+        let (mut begun, mut ended) = (Vec::new(), Vec::new());
         for had in account.subscriptions.iter_mut().filter(|had| had.until.is_none()) {
             if !wanted.iter().any(|(plan, _)| *plan == had.plan) {
                 had.until = Some(now);
+                ended.push(had.plan.clone());
             }
         }
         for (plan, monthly) in wanted {
@@ -44,9 +53,11 @@ impl Billing {
             if !account.subscriptions.iter().any(has) {
                 // After time was set back, the fees up to the last period's end are billed already.
                 let since = now.max(account.books.since);
+                begun.push(plan.clone());
                 account.subscriptions.push(PlanSubscription { plan, monthly, since, until: None });
             }
         }
+        self.follow_minimum_terms(common, tenant, (&begun, &ended));
     }
 
     /// Gives the plans that have begun just now the prices that later changes of the same command have set.
@@ -80,16 +91,6 @@ impl Billing {
             |one: &BillingPeriod| one.unbilled != Unbilled::default() || one.coverage.legacy.is_some();
         let is_blank = month.cost().is_zero() && !month.period.as_ref().is_some_and(has_charges);
         !is_last && (!is_blank || account.balance < Money(0))
-    }
-
-    /// The free seconds left this month for calls to numbers of this class.
-    pub fn free_seconds_left(&self, common: &Common, tenant: TenantId, class: crate::NumberClass) -> u32 {
-        if !common.free_plan(tenant).is_some_and(|plan| plan.free_classes.contains(&class)) {
-            return 0;
-        }
-        let used = self.accounts.get(&tenant).map_or(0, |account| account.free_s);
-        let reserved = self.reserved_by(tenant).free_s;
-        self.free_seconds(common, tenant).saturating_sub(used.saturating_add(reserved))
     }
 
     /// The reason why a tenant's account cannot yet be deleted, alone or with the tenant, or change its currency: money
@@ -168,6 +169,7 @@ impl Billing {
         let fees = self.close_meters(common, commerce, tenant, until);
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
         (account.subscriptions, account.free_s, account.plan_start) = (continuing, 0, None);
+        account.renew_bundles();
         // A plan that starts with the next month gets no line in this one.
         let had =
             had.into_iter().filter(|one| one.since < until || legacy::lists_future_plans(common)).collect();
@@ -221,7 +223,7 @@ pub(super) fn mail_invoice(state: &mut State, tenant: TenantId, number: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::billing::{EntryKind, NewEntry, PeriodBounds};
+    use crate::billing::{Destination, EntryKind, NewEntry, PeriodBounds};
     use crate::calls::Attempt;
     use crate::calls::CallChange;
     use crate::command::{Command, Proposal};
@@ -365,7 +367,7 @@ mod tests {
         assert_eq!(
             (
                 state.billing.available_credit(&state.common, &state.commerce, ACME),
-                state.billing.free_seconds_left(&state.common, ACME, crate::NumberClass::International)
+                state.billing.free_seconds_left(&state.common, ACME, Destination::default())
             ),
             (Money(0), 60)
         );
@@ -386,10 +388,7 @@ mod tests {
         assert_eq!(talk(&mut state, 10, 61, Some(1)), Err(Refusal::NoCredit));
         assert_eq!(talk(&mut state, 11, 60, None), Ok(None), "an unanswered call has no cost");
         assert_eq!(talk(&mut state, 12, 60, Some(45)), Ok(Some(Money(0))));
-        assert_eq!(
-            state.billing.free_seconds_left(&state.common, ACME, crate::NumberClass::International),
-            15
-        );
+        assert_eq!(state.billing.free_seconds_left(&state.common, ACME, Destination::default()), 15);
         assert_eq!(talk(&mut state, 13, 16, Some(1)), Err(Refusal::NoCredit));
         assert_eq!(talk(&mut state, 14, 15, Some(15)), Ok(Some(Money(0))));
         assert_eq!(state.billing.accounts[&ACME].balance, Money(0));

@@ -128,17 +128,6 @@ impl Billing {
         }
     }
 
-    fn use_free_minutes(&self, common: &Common, cdr: &mut Cdr) {
-        let Some(plan) = common.free_plan(cdr.tenant).filter(|_| !common.is_own_trunk(&cdr.trunk)) else {
-            return;
-        };
-        let charge = cdr.charge.as_mut().filter(|charge| plan.free_classes.contains(&charge.class));
-        let Some((charge, answer)) = charge.zip(cdr.answer) else { return };
-        let seconds = cdr.billed_s.min(charge.paid_s);
-        charge.free_s = self.unused_free_seconds(common, cdr.tenant).min(seconds);
-        cdr.cost = cdr.cost.min(charge.price(answer, seconds));
-    }
-
     /// The allowances of a node that differ from what they should be. `holders` is the number of nodes that each hold
     /// one, or `None` if none should.
     pub(crate) fn allowance_changes(

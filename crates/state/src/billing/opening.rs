@@ -3,7 +3,7 @@
 use tandem_callflow::reason;
 
 use super::money::Money;
-use super::{CallerCounters, Period, PeriodBounds, legacy};
+use super::{CallerCounters, Notice, Period, PeriodBounds, PriceNotice, legacy};
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
 use crate::ids::ClusterTime;
@@ -36,6 +36,7 @@ impl State {
             if self.is_moving(*tenant) {
                 continue;
             }
+            Notice::end_if_due(self, step, *tenant, confirmed);
             crate::commerce::plan_change::start_if_due(self, step, *tenant, confirmed);
             self.billing.start_books(&self.common, *tenant);
             let Some(account) = self.billing.accounts.get_mut(tenant) else { continue };
@@ -63,7 +64,8 @@ impl State {
             } else if is_due {
                 super::calendar::move_back(self, bounds);
             }
-            self.announce_prices(step, *tenant);
+            self.billing.follow_tax_rules(&self.common, *tenant);
+            PriceNotice::announce(self, step, *tenant);
         }
         Ok(Reply::Done)
     }

@@ -7,7 +7,7 @@ use tandem_encoding::Record;
 
 use super::money::Money;
 use super::{
-    Account, Billing, ChargeKind, Claims, ClosedMonth, Corrected, Creditor, PlanSubscription,
+    Account, Billing, ChargeKind, Claims, ClosedMonth, Corrected, Creditor, Day, PlanSubscription,
     ReversedSubject, Treatment, UsageRest, legacy,
 };
 use crate::config::{Common, InvoiceSettings};
@@ -253,11 +253,20 @@ impl Books {
         self.unbilled.get(issuer).map_or(Money(0), |sums| sums.debits)
     }
 
-    fn follow(&mut self, common: &Common, tenant: TenantId) {
+    /// The treatment on a day, while the issuer stays. It is the present one unless a tax rule says otherwise.
+    pub(super) fn treatment_on(&self, common: &Common, tenant: TenantId, day: Day) -> Option<Arc<Treatment>> {
+        let present = self.treatment.as_ref()?;
+        let dated = Treatment::on_day(common, common.invoice_settings(tenant), day);
+        let differs =
+            dated.issuer == present.issuer && dated != **present && !legacy::shares_no_terms(common);
+        Some(if differs { Arc::new(dated) } else { Arc::clone(present) })
+    }
+
+    fn follow(&mut self, common: &Common, tenant: TenantId, day: Day) {
         let settings = common.invoice_settings(tenant);
         let issuer = settings.map(|settings| settings.issuer.clone()).unwrap_or_default();
         self.claims.follow(common.time, Creditor { issuer, reseller: common.reseller(tenant) });
-        self.treatment = Some(Arc::new(Treatment::of(settings)));
+        self.treatment = Some(Arc::new(Treatment::on_day(common, settings, day)));
         self.recipient = settings.cloned().map(Arc::new).or(self.recipient.take());
     }
 }
@@ -341,7 +350,7 @@ impl Account {
 
     /// Gives the uninvoiced months the current treatment, and windows of time that do not overlap.
     fn start_books(&mut self, common: &Common, tenant: TenantId) {
-        self.books.follow(common, tenant);
+        self.books.follow(common, tenant, self.tenants_day(common.time));
         let treatment = self.books.treatment.clone().unwrap_or_default();
         let creditor = self.books.claims.creditor_of(&treatment.issuer);
         self.books.claims.add(&creditor, self.balance);
@@ -459,7 +468,18 @@ impl Billing {
             self.end_period_early(common, tenant);
         }
         if let Some(account) = self.accounts.get_mut(&tenant) {
-            account.books.follow(common, tenant);
+            account.books.follow(common, tenant, account.tenants_day(common.time));
+        }
+    }
+
+    /// Gives later entries the rates that the tax rules have today.
+    pub(super) fn follow_tax_rules(&mut self, common: &Common, tenant: TenantId) {
+        let Some(account) = self.accounts.get(&tenant) else { return };
+        let treatment = account.books.treatment_on(common, tenant, account.tenants_day(common.time));
+        if treatment != account.books.treatment
+            && let Some(account) = self.accounts.get_mut(&tenant)
+        {
+            account.books.treatment = treatment;
         }
     }
 

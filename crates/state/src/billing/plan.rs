@@ -6,10 +6,11 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::address::check_line;
+use super::contract::bundles::MINUTES_MAX;
 use super::rate_deck::{check_currency, check_currency_of_payers};
 use super::terms::is_default;
 use crate::billing::money::Money;
-use crate::billing::{Charged, DatedPrice};
+use crate::billing::{Charged, DatedPrice, MinimumTerm, MinuteBundle};
 use crate::bounds::{PLANS_MAX, excerpt};
 use crate::commerce::catalog::product::check_prices;
 use crate::config::{Common, Kind, Reference, ResaleItem, Resource, ValidationError, check_name};
@@ -104,6 +105,24 @@ pub struct Plan {
     #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prices: Option<Vec<DatedPrice>>,
+    /// Minimum term. The months, up to 120, for which a tenant that begins the plan must pay it. If omitted, it stays as
+    /// it is, and is at first 0. Example: `24`.
+    #[n(19, since = 7)]
+    #[field(kept(even_empty))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub minimum_months: Option<u32>,
+    /// Notice period. The days, up to 366, from the notice to the last day of service. With one, also of 0 days,
+    /// customers can give notice themselves. If omitted, it stays as it is. Example: `30`.
+    #[n(20, since = 7)]
+    #[field(kept(even_empty))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub notice_days: Option<u32>,
+    /// Bundles of minutes. Up to 16. A call uses those that cover it in this order, and then `free_minutes`. If
+    /// omitted, an existing plan keeps its list, and `[]` removes it.
+    #[n(21, since = 7)]
+    #[field(kept)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub minute_bundles: Option<Vec<MinuteBundle>>,
 }
 
 impl Default for Plan {
@@ -127,6 +146,9 @@ impl Default for Plan {
             charged: None,
             period_months: None,
             prices: None,
+            minimum_months: None,
+            notice_days: None,
+            minute_bundles: None,
         }
     }
 }
@@ -192,9 +214,6 @@ impl Plan {
     }
 }
 
-/// Enough for a thousand calls that last the whole month.
-const FREE_MINUTES_MAX: u32 = 50_000_000;
-
 impl Resource for Plan {
     const NOUN: &'static str = "plan";
     const KEY: &'static str = "name";
@@ -244,10 +263,12 @@ impl Resource for Plan {
         ])?;
         Charged::check(self.charged, self.period_months)?;
         DatedPrice::check(self.prices.as_deref().unwrap_or_default())?;
-        if self.free_minutes > FREE_MINUTES_MAX {
+        MinimumTerm::check_plan(self)?;
+        MinuteBundle::check(self.minute_bundles.as_deref().unwrap_or_default())?;
+        if self.free_minutes > MINUTES_MAX {
             return Err(ValidationError::new(
                 "free_minutes",
-                reason!(OutOfRange as at_most(most = FREE_MINUTES_MAX), "are more than {FREE_MINUTES_MAX}"),
+                reason!(OutOfRange as at_most(most = MINUTES_MAX), "are more than {MINUTES_MAX}"),
             ));
         }
         let known = super::features::known_at(apply_version);

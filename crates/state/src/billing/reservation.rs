@@ -324,24 +324,6 @@ impl Billing {
         Ok(())
     }
 
-    /// Allocates the remaining free minutes to open attempts, up to each one's paid duration.
-    fn allocate_free_minutes(&self, common: &Common, former: &Call, call: &mut Call) {
-        let Some(plan) = common.free_plan(call.tenant) else { return };
-        let mut left = self.unused_free_seconds(common, call.tenant);
-        for attempt in call.attempts.values_mut() {
-            if common.is_own_trunk(&attempt.trunk) {
-                attempt.charge.iter_mut().for_each(|charge| charge.free_s = 0);
-                continue;
-            }
-            let is_open = attempt.end.is_none() || !former.attempts.contains_key(&attempt.number);
-            let charge = attempt.charge.as_mut().filter(|charge| plan.free_classes.contains(&charge.class));
-            let Some(charge) = charge.filter(|_| is_open) else { continue };
-            let more = charge.paid_s.saturating_sub(charge.free_s).min(left);
-            charge.free_s += more;
-            left -= more;
-        }
-    }
-
     /// Debits an attempt's cost. Clears the CDR's cost if the tenant has no account.
     pub(crate) fn settle(
         &mut self,
@@ -361,7 +343,8 @@ impl Billing {
             return;
         };
         let free_s = cdr.charge.as_ref().map_or(0, |charge| charge.free_s.min(cdr.billed_s));
-        account.free_s = account.free_s.saturating_add(free_s);
+        let unbundled = cdr.charge.as_ref().map_or(0, |charge| account.use_bundles(&charge.bundles, free_s));
+        account.free_s = account.free_s.saturating_add(unbundled);
         let of_call =
             |charge: &Charge| account.facts_of_call(common, charge.jurisdiction, charge.class, cdr.billed_s);
         let facts = cdr.charge.as_ref().map(of_call).unwrap_or_default();

@@ -16,7 +16,7 @@ use crate::numbers::class::NumberClass;
 /// The name of the tax that `tax_percent` sets.
 pub const GENERAL_TAX: &str = "Tax";
 /// A rate of 100 percent.
-const WHOLE: Money = Money(100_000_000);
+pub(super) const WHOLE: Money = Money(100_000_000);
 /// The most taxes of a tenant, and the most surcharges. Each ledger entry repeats the taxes.
 const TAXES_MAX: usize = 16;
 
@@ -185,7 +185,16 @@ pub fn levy_title(name: &str, place: &str) -> String {
     if place.is_empty() { name.to_owned() } else { format!("{name} ({place})") }
 }
 
+impl Tax {
+    pub(super) fn is_on(&self, kind: ChargeKind) -> bool {
+        self.on.is_empty()
+            || self.on.contains(&kind)
+            || (kind.is_calls() && self.on.contains(&ChargeKind::Calls))
+    }
+}
+
 impl Treatment {
+    /// The treatment without tax rules.
     pub fn of(settings: Option<&InvoiceSettings>) -> Treatment {
         let Some(settings) = settings else { return Treatment::default() };
         let category = match settings.reverse_charge {
@@ -209,8 +218,7 @@ impl Treatment {
     }
 
     pub fn taxes_on(&self, kind: ChargeKind) -> impl Iterator<Item = &Tax> {
-        let is_named = move |on: &ChargeKind| *on == kind || (*on == ChargeKind::Calls && kind.is_calls());
-        self.taxes.iter().filter(move |tax| tax.on.is_empty() || tax.on.iter().any(is_named))
+        self.taxes.iter().filter(move |tax| tax.is_on(kind))
     }
 
     /// The sum of all rates on a kind of charge.

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use super::address::check_line;
 use super::issuer::check_address;
 use crate::billing::money::Money;
-use crate::billing::{AgreedPrice, Discount, Surcharge, Tax, TaxCategory, check_peppol_id};
+use crate::billing::{AgreedPrice, Discount, MinimumTerm, Surcharge, Tax, TaxCategory, check_peppol_id};
 use crate::config::{
     Kind, Plan, PostalAddress, RateDeck, Reference, ValidationError, check_email, check_vat_id,
 };
@@ -96,6 +96,12 @@ pub struct AccountSettings {
     #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prices: Option<Vec<AgreedPrice>>,
+    /// Minimum terms. Each replaces the term that began with the tenant's plan. If omitted, an existing account keeps
+    /// its list, and `[]` removes it.
+    #[n(87, since = 7)]
+    #[field(kept)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub minimum_terms: Option<Vec<MinimumTerm>>,
 }
 
 /// The issuer, recipient and tax rate of a tenant's invoices.
@@ -181,6 +187,12 @@ pub struct InvoiceSettings {
     #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peppol_id: Option<String>,
+    /// Customer number. It is printed on invoices and statements. If omitted, the tenant keeps its number. An empty
+    /// string gives the usual one: `C`, and 10000 plus the tenant's ID. Example: `"K-2041"`.
+    #[n(21, since = 7)]
+    #[field(kept)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer_number: Option<String>,
 }
 
 /// Whether prices include tax (`gross`) or not (`net`).
@@ -202,10 +214,16 @@ impl InvoiceSettings {
         self.due_days.unwrap_or(14)
     }
 
+    pub fn customer_number(&self, tenant: TenantId) -> String {
+        let own = self.customer_number.clone().filter(|number| !number.is_empty());
+        own.unwrap_or_else(|| format!("C{}", 10_000 + u64::from(tenant.0)))
+    }
+
     fn check_details(&self) -> Result<(), ValidationError> {
         self.postal_address.as_ref().map_or(Ok(()), |address| address.check("account"))?;
         check_vat_id("account", &self.vat_id)?;
         check_line("account", &self.buyer_reference)?;
+        check_line("account", self.customer_number.as_deref().unwrap_or_default())?;
         self.peppol_id.as_deref().map_or(Ok(()), |id| check_peppol_id("account", id))?;
         if self.reverse_charge && self.vat_id.is_empty() {
             return Err(ValidationError::new(
@@ -321,6 +339,7 @@ impl Default for AccountSettings {
             survival_allowance: None,
             discounts: None,
             prices: None,
+            minimum_terms: None,
         }
     }
 }
@@ -358,6 +377,7 @@ impl AccountSettings {
         self.guard.check("account")?;
         Discount::check(self.discounts.as_deref().unwrap_or_default())?;
         AgreedPrice::check(self.prices.as_deref().unwrap_or_default())?;
+        MinimumTerm::check(self.minimum_terms.as_deref().unwrap_or_default())?;
         if self.allow.contains(&NumberClass::Stream) {
             return error(reason!(
                 NotApplicable,
@@ -407,6 +427,7 @@ impl AccountSettings {
             .chain(issuer)
             .chain(dunning)
             .chain(self.prices.iter().flatten().map(AgreedPrice::reference))
+            .chain(self.minimum_terms.iter().flatten().map(move |term| to(Kind::Plan, &term.plan)))
     }
 
     /// Checks that the decks and plans are in the tenant's currency, and that at most one plan has free minutes.

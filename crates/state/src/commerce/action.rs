@@ -10,7 +10,9 @@ use crate::apply::Publication;
 use crate::billing::backfill::{acknowledge_fault, complete_invoices};
 use crate::billing::bill::{bill_month, issue_credit_note};
 use crate::billing::dating::close_books;
-use crate::billing::{Day, InvoiceBackfill, InvoiceFiles, LedgerAction, MonthBill, NumberSeries};
+use crate::billing::{
+    Day, InvoiceBackfill, InvoiceFiles, LedgerAction, MonthBill, Notice, NoticeGiver, NumberSeries, Reissue,
+};
 use crate::bounds::CHANGES_MAX;
 use crate::commerce::order::fulfil::{cancel_order, report_delivery};
 use crate::commerce::payment::book::report_payment;
@@ -187,6 +189,13 @@ pub enum TenantAction {
     AddPortRequirements(#[n(1)] u64, #[n(2)] Vec<PortRequirement>),
     #[n(230, since = 5)]
     Cutover(#[n(1)] CutoverAction),
+    #[n(250, since = 7)]
+    GiveNotice(#[n(1)] Box<Notice>),
+    #[n(251, since = 7)]
+    WithdrawNotice(#[n(1)] NoticeGiver),
+    /// Replies like `IssueCreditNote`, with the digits of the new invoice's number.
+    #[n(252, since = 7)]
+    Reissue(#[n(1)] Box<Reissue>),
 }
 
 impl TenantAction {
@@ -223,6 +232,11 @@ impl TenantAction {
                 "terminate the service".to_owned()
             }
             TenantAction::Cutover(action) => action.audit_text(),
+            TenantAction::GiveNotice(notice) => {
+                format!("give notice to end on {}, with a charge of {}", notice.last_day, notice.charge)
+            }
+            TenantAction::WithdrawNotice(_) => "withdraw the notice".to_owned(),
+            TenantAction::Reissue(one) => format!("issue invoice {} again", one.replaces.invoice),
             TenantAction::LiftProbation => "lift the probation".to_owned(),
             TenantAction::PostponeDunning(_) => "postpone the dunning".to_owned(),
             TenantAction::SetFrozen { frozen: true, .. } => "freeze the account".to_owned(),
@@ -342,6 +356,12 @@ fn act_for(
             freeze::set(state, step, tenant, (*frozen, reason, *by_operator))?;
         }
         TenantAction::Cutover(action) => action.apply(state, step, tenant)?,
+        TenantAction::GiveNotice(notice) => notice.give(state, step, tenant)?,
+        TenantAction::WithdrawNotice(by) => Notice::withdraw(state, step, tenant, *by)?,
+        TenantAction::Reissue(reissue) => {
+            reissue.apply(state, step, tenant)?;
+            return Ok(NumberSeries::nth_of(&reissue.files.number));
+        }
         TenantAction::Take(allowance) => allowance.take(&state.common, &mut state.commerce, tenant)?,
         TenantAction::LiftProbation => state.commerce.update_customer(step, tenant, |customer| {
             (customer.probation, customer.is_unvetted) = (None, false)

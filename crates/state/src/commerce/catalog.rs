@@ -7,6 +7,7 @@ pub(crate) mod product;
 pub(crate) mod redirect_service;
 pub(crate) mod resale_price;
 
+use crate::billing::AgreedPrice;
 use crate::billing::contract::Month;
 use crate::billing::money::Money;
 use crate::config::{Addon, Common, Plan, Product, ProductKind, ResaleItem, ResalePrice};
@@ -25,7 +26,7 @@ impl Common {
     /// A tenant's price of a product: the agreed one, its reseller's, or else the list price.
     pub fn price(&self, tenant: TenantId, product: &Product) -> Price {
         let usual = self.retail_price(self.reseller(tenant), product);
-        let agreed = self.agreed_prices(tenant).find(|one| one.product == product.name);
+        let agreed = AgreedPrice::of(self, tenant).find(|one| one.product == product.name);
         Price { monthly: agreed.and_then(|one| one.monthly).unwrap_or(usual.monthly), ..usual }
     }
 
@@ -46,7 +47,7 @@ impl Common {
 
     pub(crate) fn plan_price_in(&self, tenant: TenantId, plan: &Plan, month: Month) -> (Money, Money) {
         let (monthly, each) = self.retail_plan_price_in(self.reseller(tenant), plan, month);
-        let agreed = self.agreed_prices(tenant).find(|one| one.plan == plan.name);
+        let agreed = AgreedPrice::of(self, tenant).find(|one| one.plan == plan.name);
         agreed.map_or((monthly, each), |own| {
             (own.monthly.unwrap_or(monthly), own.per_extension.unwrap_or(each))
         })

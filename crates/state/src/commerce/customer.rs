@@ -253,6 +253,7 @@ pub(crate) fn set_standing(
     }
     if standing == Standing::Terminated {
         end_subscriptions(state, step, tenant)?;
+        state.billing.settle_notice(&state.common, step, tenant);
     }
     let was_terminated = state.commerce.customer(tenant).standing() == Standing::Terminated;
     let hold = Hold { standing, reason: reason.to_owned(), since: step.now, by_operator };
@@ -262,6 +263,7 @@ pub(crate) fn set_standing(
     if was_terminated != (standing == Standing::Terminated)
         && !crate::billing::legacy::infers_termination(state)
     {
+        state.billing.sync_plan_subscriptions(&state.common, &state.commerce, step, tenant);
         state.billing.sync_meters(&state.common, &state.commerce, tenant);
     }
     Ok(())

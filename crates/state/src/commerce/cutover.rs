@@ -121,7 +121,7 @@ fn set_staged(
 /// Starts or stops a tenant's fees after [`Tenant::is_staged`] has changed, and notifies the nodes.
 pub(crate) fn follow(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
     state.billing.start_books(&state.common, tenant);
-    state.billing.sync_plan_subscriptions(&state.common, step, tenant);
+    state.billing.sync_plan_subscriptions(&state.common, &state.commerce, step, tenant);
     state.billing.sync_meters(&state.common, &state.commerce, tenant);
     step.event(Some(tenant), EventKind::TenantChanged(state.tenant_name(tenant)));
 }

@@ -77,6 +77,9 @@ pub enum CommerceEvent {
     /// An operator has rolled the tenant back, or with `false` activated it.
     #[n(230, since = 5)]
     Staged(#[n(1)] bool),
+    /// Notice is given or changed, or with `false` withdrawn.
+    #[n(250, since = 7)]
+    Notice(#[n(1)] bool),
 }
 
 impl CommerceEvent {
@@ -101,6 +104,8 @@ impl CommerceEvent {
             CommerceEvent::Standing(_) => "account.standing_changed",
             CommerceEvent::Frozen(true) => "account.frozen",
             CommerceEvent::Frozen(false) => "account.unfrozen",
+            CommerceEvent::Notice(true) => "account.notice_given",
+            CommerceEvent::Notice(false) => "account.notice_withdrawn",
             CommerceEvent::Staged(true) => "tenant.staged",
             CommerceEvent::Staged(false) => "tenant.activated",
         }

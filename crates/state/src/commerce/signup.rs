@@ -286,7 +286,11 @@ fn default_limits() -> Limits {
 
 /// A page's fixed plan comes without an order. Its free minutes are pro rata too, and need credit for its fee.
 fn start_fixed_plan(state: &mut State, tenant: TenantId, now: ClusterTime) {
-    let Some(fee) = state.free_plan(tenant).map(|plan| monthly_cost(&state.common, tenant, plan)) else {
+    let bundled =
+        || state.plans_of(tenant).find(|plan| plan.minute_bundles.iter().flatten().next().is_some());
+    let Some(fee) =
+        state.free_plan(tenant).or_else(bundled).map(|plan| monthly_cost(&state.common, tenant, plan))
+    else {
         return;
     };
     let is_covered = fee <= state.billing.available_credit(&state.common, &state.commerce, tenant);

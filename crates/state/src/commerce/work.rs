@@ -108,6 +108,9 @@ pub enum Topic {
     PaymentCancelled(#[n(1)] u64),
     #[n(91, since = 7)]
     ComingPrices,
+    /// Confirms the last day of service.
+    #[n(92, since = 7)]
+    Notice,
 }
 
 impl Commerce {

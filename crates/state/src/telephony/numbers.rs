@@ -3,7 +3,7 @@
 pub mod barring;
 pub mod caller_id;
 pub(crate) mod calling_code;
-pub(crate) mod class;
+pub mod class;
 pub mod dial_plan;
 pub(crate) mod dialled;
 pub(crate) mod did;

@@ -115,6 +115,7 @@ pub(super) fn charge() -> impl Strategy<Value = Charge> {
             free_s: 7,
             reseller_charge: None,
             jurisdiction: None,
+            bundles: Default::default(),
         }
     })
 }

@@ -105,23 +105,46 @@ fn bank() -> Vec<Proposal> {
     commands.zip(970..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
 }
 
-/// A plan in advance with a dated price, and an account with a discount and a price of its own.
+/// A plan with all contract terms, a tax rule, and an account with terms of its own, which gives notice.
 fn contracts() -> Vec<Proposal> {
     use serde_json::{from_value, json};
-    use tandem_state::config::{ConfigChange, Plan, RateDeck, Tenant};
+    use tandem_state::billing::{Day, Notice, NoticeGiver};
+    use tandem_state::commerce::{Action, TenantAction};
+    use tandem_state::config::{ConfigChange, Plan, RateDeck, TaxRule, Tenant};
     let deck: RateDeck = from_value(json!({"name": "terms", "currency": "GBP"})).unwrap();
     let plan: Plan =
         from_value(json!({"name": "quarter", "currency": "GBP", "monthly": "20", "charged": "in_advance",
-        "period_months": 3, "prices": [{"from": "1970-03-01", "monthly": "22"}]}))
+        "period_months": 3, "prices": [{"from": "1970-03-01", "monthly": "22"}], "minimum_months": 12,
+        "notice_days": 30, "minute_bundles": [{"name": "eu", "minutes": 100, "per": "extension", "prefixes": ["+49"],
+        "classes": ["mobile"]}]}))
         .unwrap();
     let tenant: Tenant =
         from_value(json!({"name": "bound", "domain": "bound.example", "currency": "GBP", "account": {
         "rate_deck": "terms", "plans": ["quarter"], "prices": [{"plan": "quarter", "per_extension": "2"}],
-        "discounts": [{"percent": "10", "on": ["plan"], "from": "1970-01-01", "until": "1970-12-31"}]}}))
+        "discounts": [{"percent": "10", "on": ["plan"], "from": "1970-01-01", "until": "1970-12-31"}],
+        "minimum_terms": [{"plan": "quarter", "until": "1970-06-30"}]}}))
         .unwrap();
-    let changes =
-        vec![ConfigChange::put("", deck), ConfigChange::put("", plan), ConfigChange::tenant(tenant)];
-    vec![node_proposal(1, 980, Command::Configure { changes })]
+    let rule: TaxRule =
+        from_value(json!({"name": "texas", "title": "Sales", "place": "US-TX", "postcodes": ["78"],
+        "rates": [{"from": "1970-01-01", "percent": "5"}], "on": ["calls"], "on_taxes": ["USF"]}))
+        .unwrap();
+    let changes = vec![
+        ConfigChange::put("", deck),
+        ConfigChange::put("", plan),
+        ConfigChange::put("", rule),
+        ConfigChange::tenant(tenant),
+    ];
+    let (by, charge, text) = (NoticeGiver::Provider, "5".parse().unwrap(), "Early".to_owned());
+    let notice = Notice { by, given: Day(0), last_day: Day(40), charge, text, reason: "moves".into() };
+    let give = TenantAction::GiveNotice(Box::new(notice));
+    let of_tenant = |action| Action::Tenant(tandem_state::TenantId(2), action).into();
+    let commands = [
+        Command::Configure { changes },
+        of_tenant(give.clone()),
+        of_tenant(TenantAction::WithdrawNotice(by)),
+        of_tenant(give),
+    ];
+    commands.into_iter().zip(980..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
 }
 
 fn commands() -> Vec<Command> {

@@ -1,8 +1,7 @@
 //! National numbering plans: converts between E.164 and the number formats that carriers use.
 
 use tandem_state::config::NumberFormat;
-
-const PLANS: &str = include_str!("numbering_plans.txt");
+use tandem_state::numbers::class::NUMBERING_PLANS as PLANS;
 
 /// The least number of digits after an international prefix: a country code and two more.
 const INTERNATIONAL_DIGITS_MIN: usize = 4;

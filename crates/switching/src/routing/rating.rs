@@ -14,7 +14,9 @@ use tandem_callflow::step::Schedule;
 use tandem_state::billing::money::{Money, Tariff};
 use tandem_state::billing::origin::{CallOrigin, Jurisdiction};
 use tandem_state::billing::rates::Rates;
+use tandem_state::billing::{BundleUse, Destination, MinuteBundle};
 use tandem_state::config::{AccountSettings, Markup, Rate, RateDeck, Tenant};
+use tandem_state::numbers::class::is_mobile;
 use tandem_state::numbers::dial_plan::ExternalNumber;
 use tandem_state::numbers::service::ServiceCost;
 use tandem_state::{
@@ -68,6 +70,19 @@ impl Price {
         self.inherits_from.as_ref().unwrap_or(&self.rate)
     }
 
+    /// The number as a tenant's free minutes see it.
+    pub(crate) fn destination<'a>(
+        &self,
+        view: &State,
+        tenant: TenantId,
+        (number, class): (&'a str, NumberClass),
+    ) -> Destination<'a> {
+        let is_open = self.classed().class.is_none()
+            && matches!(class, NumberClass::Domestic | NumberClass::International);
+        let has_bundles = MinuteBundle::of(view, tenant).next().is_some();
+        Destination { number, class, is_mobile: is_open && has_bundles && is_mobile(number) }
+    }
+
     fn charged(self, class: NumberClass, paid_s: u32) -> Charge {
         let Price { deck, rate, since, price_changes, .. } = self;
         Charge {
@@ -81,6 +96,7 @@ impl Price {
             free_s: 0,
             reseller_charge: None,
             jurisdiction: None,
+            bundles: Default::default(),
         }
     }
 }
@@ -116,7 +132,10 @@ pub(crate) fn charge(
     let funds = ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, tenant, caller);
     let jurisdiction = Some(CallOrigin::of(&ctx.view.common, call.from, call.to).jurisdiction)
         .filter(|found| *found != Jurisdiction::Indeterminate);
-    Ok(Some(Charge { jurisdiction, ..first_reservation(ctx, tenant, funds, price, class, resold) }))
+    Ok(Some(Charge {
+        jurisdiction,
+        ..first_reservation(ctx, tenant, funds, price, (call.to, class), resold)
+    }))
 }
 
 /// Like [`charge`], on the tenant's own trunk. It is free, but a charge of zero keeps the call subject to the
@@ -193,7 +212,14 @@ pub(crate) fn inbound(
     // Reserve at most half of the funds, because a forward to the PSTN needs its share.
     let funds =
         Money(ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, tenant, WHOLE_TENANT).0 / 2);
-    let charge = first_reservation(ctx, tenant, funds, own.unwrap_or_default(), NumberClass::Inbound, resold);
+    let charge = first_reservation(
+        ctx,
+        tenant,
+        funds,
+        own.unwrap_or_default(),
+        (call.to, NumberClass::Inbound),
+        resold,
+    );
     // Refuse early, so that a flood of unfunded calls opens no media sessions.
     let refused = ctx.view.billing.credit_refusal(
         &ctx.view.common,
@@ -246,11 +272,12 @@ fn first_reservation(
     tenant: TenantId,
     funds: Money,
     price: Price,
-    class: NumberClass,
+    (number, class): (&str, NumberClass),
     resold: Option<ResellerCharge>,
 ) -> Charge {
     let tariff = price.rate.tariff();
-    let free_s = ctx.view.billing.free_seconds_left(&ctx.view.common, tenant, class).min(RESERVATION_S);
+    let to = price.destination(ctx.view, tenant, (number, class));
+    let free_s = ctx.view.billing.free_seconds_left(&ctx.view.common, tenant, to).min(RESERVATION_S);
     let paid_s = match (free_s, tariff.affordable_seconds(funds, RESERVATION_S)) {
         (0, Some(paid_s)) => paid_s,
         // The funds do not cover the first increment. `apply` will refuse the call.
@@ -263,7 +290,8 @@ fn first_reservation(
     };
     let above = resold.as_ref().map_or(u32::MAX, |resold| resold.charge.paid_s);
     let paid_s = paid_s.min(above.max(tariff.increments.first_s));
-    Charge { free_s, reseller_charge: resold.map(Box::new), ..price.charged(class, paid_s) }
+    let bundles = BundleUse::to_mobile(to.is_mobile);
+    Charge { free_s, bundles, reseller_charge: resold.map(Box::new), ..price.charged(class, paid_s) }
 }
 
 /// The reseller's charge for a call of its tenant.

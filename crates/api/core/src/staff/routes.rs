@@ -9,7 +9,7 @@ use tandem_state::config::UserRole;
 const READ_BY_ALL: &str = "accounts alerts blocks cdrs offers orders plans port-orders products \
     reports/traffic search tenants T/account T/addons T/blocks T/brand T/catalog T/cdrs T/extensions \
     T/interactions T/invoices T/invoices/*/calls T/invoices/*/pdf invoices T/numbers T/orders T/ledger \
-    T/reports/outcomes T/reports/traffic T/shares T/standing T/subscriptions T/port-orders";
+    T/reports/outcomes T/reports/traffic T/shares T/standing T/subscriptions T/port-orders T/termination";
 
 const READ_BY_SUPPORT: &str = "alerts/history bans calls changes cluster denied-phones events firmware inventory \
     sip-proxies line-tests phone-models phone-tests T/phone-tests public-holidays registered-phones registrations registrations/refused \
@@ -26,7 +26,7 @@ const LISTED_BY_SUPPORT: &str = "prompt-sets T/objects";
 const READ_BY_BILLING: &str = "bank-accounts bank-balances bank-transfers closed-periods dunning-policies \
     exchange-rates issuers journal payments rate-decks rate-decks/*/rates rate-decks/*/versions reports/balances \
     reports/inventory reports/receivables reports/sales reports/tax T/billing-details T/invoice-preview T/invoice-preview/pdf \
-    T/invoices/*/ubl T/payment-settings T/payments T/prices";
+    T/invoices/*/ubl T/payment-settings T/payments T/prices T/invoices/*/reissue T/statement T/statement/pdf tax-rules";
 
 /// [`super::check_change`] limits the fields.
 const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blocklist T/changes/*/undo \
@@ -40,7 +40,7 @@ const WRITTEN_BY_BILLING: &str = "bank-statements bank-transfers/*/assign bank-t
     closed-periods exchange-rates/* invoices/*/acknowledge-fault plans/* rate-decks/* rate-decks/*/versions \
     T/bank-transfers T/billing-details T/charges T/invoices T/invoices/*/credit-note-preview \
     T/invoices/*/credit-notes T/ledger T/payments/*/refunds T/prices/* T/quote T/rerate \
-    T/standing/postpone-dunning T/write-offs";
+    T/standing/postpone-dunning T/write-offs T/invoices/*/reissue tax-rules/*";
 
 /// The limited roles that may use a route.
 #[derive(Debug, Clone, Copy)]

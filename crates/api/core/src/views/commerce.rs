@@ -6,3 +6,4 @@ pub mod order;
 pub mod payment;
 pub mod signup;
 pub mod standing;
+pub mod termination;

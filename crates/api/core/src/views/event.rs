@@ -256,7 +256,7 @@ impl EventView {
             CommerceEvent::InvoicePaid { number } => self.invoice = Some(number.clone()),
             CommerceEvent::NumberReleased { number } => self.number = Some(number.clone()),
             CommerceEvent::Standing(standing) => self.state = Some(variant_name(standing)),
-            CommerceEvent::Frozen(_) | CommerceEvent::Staged(_) => {}
+            CommerceEvent::Frozen(_) | CommerceEvent::Staged(_) | CommerceEvent::Notice(_) => {}
         }
     }
 

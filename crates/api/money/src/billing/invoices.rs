@@ -1,11 +1,14 @@
 //! Monthly invoices and credit notes, as JSON, PDF and UBL.
 
+mod account_statement;
 mod calls;
 mod credit_notes;
 mod details;
+mod documents;
 mod issue;
 mod pages;
 mod preview;
+mod reissue;
 
 use std::sync::Arc;
 
@@ -43,11 +46,13 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(pdf), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(ubl), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(acknowledge_fault), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    account_statement::add_to(table);
     calls::add_to(table);
     credit_notes::add_to(table);
     details::add_to(table);
     issue::add_to(table);
     preview::add_to(table);
+    reissue::add_to(table);
 }
 
 /// List all invoices

@@ -9,8 +9,8 @@ use tandem_api_core::response::JsonResponse;
 use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use tandem_api_core::session::Session;
 use tandem_api_core::views::commerce::catalog::{
-    CatalogPlanView, CatalogProductView, CatalogView, ComingPriceView, NextPlanView, SubscriptionKind,
-    SubscriptionView, SubscriptionsView, price_text,
+    BundleView, CatalogPlanView, CatalogProductView, CatalogView, ComingPriceView, NextPlanView,
+    SubscriptionKind, SubscriptionView, SubscriptionsView, price_text,
 };
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{ChargeKind, FeeItem, FeeKind, Meter, MeterKey, Treatment};
@@ -36,7 +36,7 @@ async fn catalog(session: Session, Path(tenant): Path<String>) -> Result<JsonRes
     let has_account = tenant.account.is_some();
     Ok(session.respond(CatalogView {
         currency: tenant.currency.clone(),
-        tax_is_added: is_tax_added(tenant),
+        tax_is_added: is_tax_added(state, id, tenant),
         available_credit: has_account.then(|| {
             state.billing.available_credit(&state.common, &state.commerce, id).in_currency(&tenant.currency)
         }),
@@ -51,9 +51,9 @@ async fn catalog(session: Session, Path(tenant): Path<String>) -> Result<JsonRes
     }))
 }
 
-fn is_tax_added(tenant: &Tenant) -> bool {
+fn is_tax_added(state: &State, id: TenantId, tenant: &Tenant) -> bool {
     let invoices = tenant.account.as_ref().and_then(|terms| terms.invoices.as_ref());
-    let treatment = Treatment::of(invoices);
+    let treatment = Treatment::on_day(state, invoices, state.billing.today(state, id));
     let kinds = [
         ChargeKind::Plan,
         ChargeKind::Extensions,
@@ -130,9 +130,20 @@ fn subscriptions_of(session: &Session, tenant: &str) -> Result<SubscriptionsView
     let (items, fees): (Vec<SubscriptionView>, Vec<Money>) = plans.chain(meters).unzip();
     let (currency, monthly) = (tenant.currency.clone(), price_text(fees.into_iter().sum(), &tenant.currency));
     let next_plan = NextPlanView::of(state, id);
-    let (tax_is_added, coming_prices) = (is_tax_added(tenant), ComingPriceView::all_of(state, id, &currency));
+    let (tax_is_added, coming_prices) =
+        (is_tax_added(state, id, tenant), ComingPriceView::all_of(state, id, &currency));
     let discounts = tenant.account.as_ref().and_then(|terms| terms.discounts.clone()).unwrap_or_default();
-    Ok(SubscriptionsView { currency, tax_is_added, monthly, items, next_plan, coming_prices, discounts })
+    let minute_bundles = BundleView::all_of(state, id);
+    Ok(SubscriptionsView {
+        currency,
+        tax_is_added,
+        monthly,
+        items,
+        next_plan,
+        coming_prices,
+        discounts,
+        minute_bundles,
+    })
 }
 
 /// The last day that is charged in advance, and the price of a unit: that of the advance, or else `monthly`.
@@ -164,7 +175,8 @@ fn plan_subscription(state: &State, tenant: TenantId, plan: &Plan) -> (Subscript
         unit_price: price_text(fee, &plan.currency),
         monthly: price_text(fee, &plan.currency),
         can_cancel: false,
-        months_in_advance: state.months_in_advance(&item),
+        months_in_advance: item.months_in_advance(state),
+        minimum_until: state.billing.minimum_until(state, tenant, &plan.name).map(|day| day.to_string()),
         charged_until,
     };
     (view, fee)
@@ -204,7 +216,8 @@ fn metered_subscription(
         unit_price: price_text(each, currency),
         monthly: price_text(fee, currency),
         can_cancel: can_cancel && payer == user,
-        months_in_advance: state.months_in_advance(item),
+        months_in_advance: item.months_in_advance(state),
+        minimum_until: None,
         charged_until,
     };
     (view, fee)

@@ -109,7 +109,8 @@ async fn resume(api: Shared, Path(tenant): Path<String>, request: WriteRequest) 
 /// Terminate a tenant
 ///
 /// Suspends and freezes the tenant, cancels its pending orders, releases its DIDs, and ends its plans and add-ons. Its
-/// other configuration, records and invoices stay. Fails while a port order is in progress.
+/// other configuration, records and invoices stay. It charges nothing for a minimum term, unless a
+/// notice has set a charge. Fails while a port order is in progress.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/standing/terminate", tag = "standing",
     params(("tenant" = String, Path)), request_body = StandingBody, responses((status = 200, body = StandingView)))]
 async fn terminate(api: Shared, Path(tenant): Path<String>, request: Reasoned) -> StandingResponse {

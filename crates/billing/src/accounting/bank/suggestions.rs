@@ -1,4 +1,4 @@
-//! Guesses the customer of a transfer that names no invoice, from its payer and its amount.
+//! Guesses the customer of a transfer that names no invoice, from its customer number, its payer and its amount.
 
 use std::collections::BTreeMap;
 
@@ -9,6 +9,13 @@ use tandem_state::{State, TenantId};
 
 use super::payers::{names, names_of, words};
 
+/// A shorter customer number can be a year or an amount.
+const NUMBER_LENGTH_MIN: usize = 5;
+
+fn plain(word: &str) -> String {
+    word.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_uppercase).collect()
+}
+
 /// Holds `None` for a key that several values share.
 fn note<K: Ord, V: Copy + PartialEq>(all: &mut BTreeMap<K, Option<V>>, key: K, value: V) {
     let known = all.entry(key).or_insert(Some(value));
@@ -18,6 +25,8 @@ fn note<K: Ord, V: Copy + PartialEq>(all: &mut BTreeMap<K, Option<V>>, key: K, v
 pub(super) struct Suggestions<'a> {
     /// The customers by their names, and by the payers whose transfers were booked for them.
     payers: BTreeMap<String, Option<TenantId>>,
+    /// The customers by their numbers, without case and punctuation.
+    numbers: BTreeMap<String, Option<TenantId>>,
     /// The unpaid invoices by the amounts that settle them, or them and all earlier ones.
     amounts: BTreeMap<Money, Vec<&'a Invoice>>,
 }
@@ -29,9 +38,14 @@ impl<'a> Suggestions<'a> {
         is_customer: impl Fn(TenantId) -> bool,
     ) -> Suggestions<'a> {
         let (mut payers, mut amounts) = (BTreeMap::new(), BTreeMap::<_, Vec<_>>::new());
+        let mut numbers = BTreeMap::new();
         for tenant in state.billing.accounts().keys().copied().filter(|tenant| is_customer(*tenant)) {
             let own = state.tenant(tenant).into_iter().flat_map(names_of);
             own.for_each(|name| note(&mut payers, name.concat(), tenant));
+            let settings = state.billing.recipient(state, tenant);
+            settings
+                .into_iter()
+                .for_each(|own| note(&mut numbers, plain(&own.customer_number(tenant)), tenant));
             let mut sum = Money(0);
             for (number, unpaid) in state.billing.receivables_of(tenant) {
                 let Some(invoice) = state.find::<Invoice>(TenantId::PROVIDER, number) else { continue };
@@ -49,7 +63,8 @@ impl<'a> Suggestions<'a> {
             own.for_each(|(tenant, _)| note(&mut payers, words(&earlier.credit.payer).concat(), *tenant));
         }
         payers.remove("");
-        Suggestions { payers, amounts }
+        numbers.retain(|number, _| number.len() >= NUMBER_LENGTH_MIN);
+        Suggestions { payers, numbers, amounts }
     }
 
     /// The customer, and its invoice that asks for the amount.
@@ -62,7 +77,10 @@ impl<'a> Suggestions<'a> {
         let only = |tenants: Vec<TenantId>| {
             tenants.first().copied().filter(|one| tenants.iter().all(|id| id == one))
         };
-        let tenant = (self.payers.get(&words(payer).concat()).copied().flatten())
+        let quoted =
+            credit.text.split([' ', ',', ';', ':']).filter_map(|word| *self.numbers.get(&plain(word))?);
+        let tenant = only(quoted.collect())
+            .or_else(|| self.payers.get(&words(payer).concat()).copied().flatten())
             .or_else(|| only(asking.iter().filter(is_named).map(|invoice| invoice.tenant).collect()))
             .or_else(|| only(asking.iter().map(|invoice| invoice.tenant).collect()));
         (tenant, asking.into_iter().find(|invoice| Some(invoice.tenant) == tenant))

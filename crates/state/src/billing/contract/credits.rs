@@ -1,5 +1,7 @@
 //! A fee in advance is returned at most once, whether by a credit note, a write-off or the credit for unused time.
 
+use std::sync::Arc;
+
 use tandem_encoding::Record;
 
 use super::Contracts;
@@ -7,7 +9,7 @@ use super::prepaid::Prepaid;
 use crate::apply::ApplyStep;
 use crate::billing::ledger::Facts;
 use crate::billing::money::Money;
-use crate::billing::{Billing, ChargeKind, ClosedMonth, Day, EntryKind, NewEntry};
+use crate::billing::{Billing, ChargeKind, ClosedMonth, Day, EntryKind, NewEntry, Treatment};
 use crate::config::Common;
 use crate::ids::TenantId;
 
@@ -37,6 +39,12 @@ impl Contracts {
         }
     }
 
+    /// Gives the fees in advance of one invoice to the invoice that replaces it.
+    pub(in crate::billing) fn move_advances(&mut self, from: &str, to: &str, treatment: &Arc<Treatment>) {
+        let moved = |one: &mut Prepaid| (one.invoice, one.treatment) = (to.to_owned(), Arc::clone(treatment));
+        self.change_prepaid(|one| one.invoice == from, moved);
+    }
+
     fn note_returned(&mut self, invoice: &str, Returned { product, price, gross }: Returned) {
         let all = self.returned.entry(invoice.to_owned()).or_default();
         match all.iter_mut().find(|one| one.product == product) {
@@ -62,27 +70,28 @@ impl Billing {
         };
         let is_new = |one: &Prepaid| one.charged == month.until && one.invoice.is_empty();
         account.contracts.change_prepaid(is_new, |one| number.clone_into(&mut one.invoice));
-        let mut credits = std::collections::BTreeMap::<&str, Money>::new();
+        let mut credits = std::collections::BTreeMap::<&str, (Money, Money)>::new();
         for line in settlement.lines.iter().filter(|line| !line.corrects.is_empty()) {
             let (product, price) = (line.item.kind.product(), line.amount.negated());
             let gross =
                 line.treatment.as_ref().map_or(price, |own| price.plus(own.added_tax(product, price)));
             account.contracts.note_returned(&line.corrects, Returned { product, price, gross });
-            for sum in [
-                account.books.refunded.entry(line.corrects.clone()).or_default(),
-                credits.entry(line.corrects.as_str()).or_default(),
-            ] {
-                *sum = sum.plus(gross);
-            }
+            let refunded = account.books.refunded.entry(line.corrects.clone()).or_default();
+            *refunded = refunded.plus(gross);
+            let sums = credits.entry(line.corrects.as_str()).or_default();
+            *sums = (sums.0.plus(price), sums.1.plus(gross.minus(price)));
         }
-        for (invoice, gross) in credits {
-            let paid = gross.rounded(self.account_currency(common, tenant));
+        for (invoice, (price, tax)) in credits {
+            // The document rounds the prices first, and then their tax.
+            let currency = common.tenant(tenant).map_or("", |config| &config.currency);
+            let printed = price.rounded(currency);
+            let paid = printed.plus(tax.share(printed, price).rounded(currency));
             self.recover_bad_debt(common, step, (tenant, invoice), (date, paid));
         }
     }
 
-    /// A credit note has returned `part / whole` of an invoice's advance, so that is no longer deferred, and is not
-    /// credited again if it stays unused.
+    /// A credit note has returned `part / whole` of an invoice's advance, so that is no longer deferred, and only
+    /// the rest can be credited if it stays unused.
     pub(in crate::billing) fn credit_advance(
         &mut self,
         common: &Common,
@@ -94,9 +103,8 @@ impl Billing {
         let Some(account) = self.accounts.get_mut(&tenant).filter(|_| part > Money(0)) else { return };
         let (before, left) = (account.contracts.deferred(), |all: Money| all.minus(all.share(part, whole)));
         let reduce = |one: &mut Prepaid| {
-            for month in &mut one.months {
-                (month.paid, month.deferred) = (left(month.paid), left(month.deferred).rounded(currency));
-            }
+            one.returnable = left(one.returnable);
+            one.months.iter_mut().for_each(|month| month.deferred = left(month.deferred).rounded(currency));
         };
         account.contracts.change_prepaid(|one| one.invoice == invoice, reduce);
         let released = before.minus(account.contracts.deferred());

@@ -57,6 +57,13 @@ impl Span {
         Span { kind, cost, month, part: 0..WHOLE, whole: WHOLE }
     }
 
+    /// The part of a whole month that falls on these days.
+    pub(super) fn within(self, first: Day, last: Day) -> Span {
+        let part = self.start_of(first)..self.start_of(last.plus(1));
+        let time = |ms: u64| Money(ms.try_into().unwrap_or(0));
+        Span { cost: self.cost.share(time(part.end - part.start), time(self.whole)), part, ..self }
+    }
+
     /// The time at which a day begins, if all days are equally long.
     fn start_of(&self, day: Day) -> u64 {
         let days_before = |day: Day| u64::from(day.0.saturating_sub(self.month.first.0));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use tandem_encoding::Record;
 
 use super::discount::Span;
-use super::{Discount, Month, PriceNotice};
+use super::{Contracts, Discount, Month};
 use crate::billing::money::Money;
 use crate::billing::{Account, Billing, ClosedMonth, Day, FeeItem, FeeKind, Treatment};
 use crate::config::{Common, Plan};
@@ -16,18 +16,7 @@ use crate::tables::OrdMap;
 
 /// The customer's name if a reseller pays, and the item.
 type Key = (String, FeeItem);
-type Prepayments = OrdMap<Key, Prepaid>;
-
-/// The fees that an account has paid ahead, and the coming prices of which it has been told.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
-pub struct Contracts {
-    #[n(1)]
-    pub(super) prepaid: OrdMap<Key, Prepaid>,
-    #[n(2)]
-    pub(super) announced: Vec<PriceNotice>,
-    #[n(3)]
-    pub(super) returned: OrdMap<String, Vec<super::Returned>>,
-}
+pub(super) type Prepayments = OrdMap<Key, Prepaid>;
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(super) struct Prepaid {
@@ -44,7 +33,10 @@ pub(super) struct Prepaid {
     pub(super) invoice: String,
     /// A credit has the taxes of the charge.
     #[n(5)]
-    treatment: Arc<Treatment>,
+    pub(super) treatment: Arc<Treatment>,
+    /// The part of the period's price that no credit has returned. It limits the credit for unused time.
+    #[n(6)]
+    pub(super) returnable: Money,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
@@ -52,10 +44,10 @@ pub(super) struct PrepaidMonth {
     /// The price of one unit, less discounts.
     #[n(1)]
     price: Money,
-    /// The amount that is charged for all units, and not credited.
+    /// The amount that is charged for all units.
     #[n(2)]
-    pub(super) paid: Money,
-    /// `paid` without tax, as it is booked as deferred revenue.
+    paid: Money,
+    /// `paid` without tax and credit notes, as it is booked as deferred revenue.
     #[n(3)]
     pub(super) deferred: Money,
 }
@@ -104,7 +96,7 @@ pub struct TermLine {
     pub first: Day,
     #[n(5)]
     pub last: Day,
-    /// The units that are charged or credited ahead; otherwise 1.
+    /// The units that are charged or credited; 1 for a discount.
     #[n(6)]
     pub units: u32,
     #[n(7)]
@@ -112,7 +104,7 @@ pub struct TermLine {
     /// The discounts that are deducted in `amount`.
     #[n(8)]
     pub discount: Money,
-    /// For a credit of unused time: the taxes with which it was charged.
+    /// For a new period: the taxes of its first day. For a credit of unused time: those with which it was charged.
     #[n(9)]
     pub treatment: Option<Arc<Treatment>>,
     /// For such a credit: the invoice that has charged it, or empty.
@@ -200,6 +192,7 @@ impl ClosedMonth {
 struct Settler<'a> {
     common: &'a Common,
     tenant: TenantId,
+    /// That of the next month's first day.
     treatment: &'a Arc<Treatment>,
     discounts: &'a [Discount],
     /// The month that follows.
@@ -249,31 +242,45 @@ impl Settler<'_> {
     fn use_up(&mut self, month: &mut ClosedMonth, key: &Key, prepaid: &Prepaid, units: u32) {
         let Some((own, rest)) = prepaid.months.split_first() else { return };
         let earlier = self.lines.len();
-        let (had, whole, ended) =
-            (u64::from(prepaid.units), month.until.since_ms(month.from), Month::beginning(month.from));
-        let difference = own.difference(had.saturating_mul(whole), month.take_use(key), whole);
-        self.add(TermKind::Difference, key, (ended.first, ended.last()), 1, (difference, Money(0)));
+        let (had, whole, changed) =
+            (u64::from(prepaid.units), month.until.since_ms(month.from), units.abs_diff(prepaid.units));
+        let (paid_ms, used_ms) = (had.saturating_mul(whole), month.take_use(key));
+        let mut returnable = prepaid.returnable;
+        let mut limited = |amount: Money| {
+            let amount = amount.max(returnable.negated());
+            returnable = returnable.plus(amount);
+            (amount, Money(0))
+        };
+        let (days, quantity) =
+            Month::beginning(month.from).days_of_change(whole, paid_ms.abs_diff(used_ms), changed);
+        self.add(TermKind::Difference, key, days, quantity, limited(own.difference(paid_ms, used_ms, whole)));
         let change = |one: &PrepaidMonth| one.difference(had, units.into(), 1);
-        let amounts = (rest.iter().map(change).sum(), Money(0));
-        self.add(TermKind::Advance, key, self.days_ahead(rest.len()), units.abs_diff(prepaid.units), amounts);
+        self.add(
+            TermKind::Advance,
+            key,
+            self.days_ahead(rest.len()),
+            changed,
+            limited(rest.iter().map(change).sum()),
+        );
         for credit in self.lines.iter_mut().skip(earlier).filter(|line| line.amount < Money(0)) {
             (credit.treatment, credit.corrects) =
                 (Some(Arc::clone(&prepaid.treatment)), prepaid.invoice.clone());
         }
-        let changed = |one: &PrepaidMonth| match units == prepaid.units {
-            true => *one,
-            false => self.month((&key.1, &prepaid.treatment), one.price, one.paid.plus(change(one))),
+        let changed = |one: &PrepaidMonth| {
+            let more = self.month((&key.1, &prepaid.treatment), one.price, change(one));
+            let deferred = one.deferred.plus(more.deferred).max(Money(0));
+            PrepaidMonth { paid: one.paid.plus(more.paid), deferred, ..*one }
         };
         if units > 0 && !rest.is_empty() {
             let months = rest.iter().map(changed).collect();
-            self.prepaid.insert(key.clone(), Prepaid { units, months, ..prepaid.clone() });
+            self.prepaid.insert(key.clone(), Prepaid { units, months, returnable, ..prepaid.clone() });
         }
     }
 
     /// Charges a new period of an item whose price is `monthly` now. Extensions end with their plan's period.
     fn renew(&mut self, key: &Key, (units, monthly): (u32, Money), charged: ClusterTime) {
         let (customer, item) = key;
-        let period = usize::try_from(self.common.months_in_advance(item)).unwrap_or(0);
+        let period = usize::try_from(item.months_in_advance(self.common)).unwrap_or(0);
         if period == 0 || self.prepaid.contains_key(key) {
             return;
         }
@@ -294,9 +301,15 @@ impl Settler<'_> {
             months.push(self.month((item, self.treatment), list.minus(off), times_units(list.minus(off))));
         }
         let amount = months.iter().map(|one| one.paid).sum();
+        let earlier = self.lines.len();
         self.add(TermKind::Advance, key, self.days_ahead(period), units, (amount, discount));
+        self.lines
+            .iter_mut()
+            .skip(earlier)
+            .for_each(|line| line.treatment = Some(Arc::clone(self.treatment)));
         let (invoice, treatment) = (String::new(), Arc::clone(self.treatment));
-        self.prepaid.insert(key.clone(), Prepaid { units, months, charged, invoice, treatment });
+        self.prepaid
+            .insert(key.clone(), Prepaid { units, months, charged, invoice, treatment, returnable: amount });
     }
 
     /// Adds a line for each discount and kind of the fees that are due in arrears.
@@ -341,12 +354,13 @@ impl Billing {
     ) -> Option<Contracts> {
         let account = self.accounts.get(&tenant)?;
         let terms = common.tenant(tenant).and_then(|config| config.account.as_deref());
+        let first = Month::beginning(next.unwrap_or(month.until));
         let mut settler = Settler {
             common,
             tenant,
-            treatment: account.books.treatment.as_ref()?,
+            treatment: &account.books.treatment_on(common, tenant, first.first)?,
             discounts: terms.and_then(|terms| terms.discounts.as_deref()).unwrap_or_default(),
-            next: Month::beginning(next.unwrap_or(month.until)),
+            next: first,
             lines: Vec::new(),
             prepaid: OrdMap::new(),
         };

@@ -100,6 +100,11 @@ impl DatedPrice {
 }
 
 impl AgreedPrice {
+    pub(crate) fn of(common: &Common, tenant: TenantId) -> impl Iterator<Item = &AgreedPrice> {
+        let terms = common.tenant(tenant).and_then(|config| config.account.as_deref());
+        terms.into_iter().flat_map(|terms| terms.prices.iter().flatten())
+    }
+
     pub(crate) fn reference(&self) -> Reference {
         let (kind, key) =
             if self.plan.is_empty() { (Kind::Product, &self.product) } else { (Kind::Plan, &self.plan) };
@@ -133,13 +138,6 @@ impl Plan {
         begun.fold((self.monthly, self.per_extension), |(monthly, each), one| {
             (one.monthly.unwrap_or(monthly), one.per_extension.unwrap_or(each))
         })
-    }
-}
-
-impl Common {
-    pub(crate) fn agreed_prices(&self, tenant: TenantId) -> impl Iterator<Item = &AgreedPrice> {
-        let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
-        terms.into_iter().flat_map(|terms| terms.prices.iter().flatten())
     }
 }
 
@@ -180,10 +178,10 @@ impl Billing {
     }
 }
 
-impl State {
+impl PriceNotice {
     /// Mails the coming prices, if the tenant has not been told of one. A mail without room is tried the next day.
-    pub(crate) fn announce_prices(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let State { common, outbox, commerce, billing, .. } = self;
+    pub(crate) fn announce(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        let State { common, outbox, commerce, billing, .. } = state;
         let coming = billing.coming_prices(common, tenant);
         let Some(told) = billing.accounts.get(&tenant).map(|account| &account.contracts.announced) else {
             return;

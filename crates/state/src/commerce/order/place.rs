@@ -32,6 +32,7 @@ impl State {
         awaits_payment: bool,
     ) -> Result<u64, Refusal> {
         self.commerce.check_may_order(&self.common, &self.billing, tenant)?;
+        lines.iter().try_for_each(|line| self.billing.check_plan_order(&self.common, tenant, &line.plan))?;
         if !(1..=ORDER_ITEMS_MAX).contains(&lines.len()) {
             return Err(invalid(
                 "items",

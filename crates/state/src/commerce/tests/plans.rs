@@ -42,7 +42,8 @@ fn next_plan(shop: &Shop) -> Option<&str> {
 }
 
 fn free_s(shop: &Shop) -> u32 {
-    shop.state.billing.free_seconds_left(&shop.state.common, ACME, NumberClass::Domestic)
+    let to = crate::billing::Destination { class: NumberClass::Domestic, ..Default::default() };
+    shop.state.billing.free_seconds_left(&shop.state.common, ACME, to)
 }
 
 fn last_month_cost(shop: &Shop) -> String {

@@ -98,6 +98,7 @@ impl State {
     ) -> Outcome {
         let (mut names, mut touched, mut has_resale_prices) = (Vec::new(), Vec::new(), false);
         let (mut billed, mut claims) = (std::collections::BTreeSet::new(), Claims::default());
+        let mut has_shared_terms = false;
         for change in changes {
             let (before, is_audited) =
                 (self.before_change(change), !is_result_of_traffic(&self.common, step, change));
@@ -106,6 +107,11 @@ impl State {
             follow_change(self, step, tenant, before, &mut billed);
             has_resale_prices |=
                 matches!(change, ConfigChange::Put { resource: AnyResource::ResalePrice(_), .. });
+            has_shared_terms |= matches!(
+                change,
+                ConfigChange::Put { resource: AnyResource::Plan(_) | AnyResource::TaxRule(_), .. }
+                    | ConfigChange::Remove { kind: Kind::TaxRule, .. }
+            );
             if !is_runtime_data(&self.common, step, change) {
                 if is_audited {
                     step.effects.extend(watched.and_then(|one| one.finish(&self.common, step.principal)));
@@ -121,6 +127,9 @@ impl State {
             touched.iter().for_each(|tenant| self.billing.reprice_new_plans(&self.common, *tenant, step.now));
         }
         billed.into_iter().for_each(|tenant| self.billing.sync_meters(&self.common, &self.commerce, tenant));
+        if has_shared_terms {
+            self.billing.follow_shared_terms(&self.common);
+        }
         let mut notified = std::collections::BTreeSet::new();
         for id in touched {
             self.distribute_calls(step, id);
@@ -288,7 +297,7 @@ fn put_one(
         state.billing.open_account(&state.common, step, id);
         state.billing.follow_invoice_settings(&state.common, id);
         state.billing.follow_receivables(&state.common, step, id, None);
-        state.billing.sync_plan_subscriptions(&state.common, step, id);
+        state.billing.sync_plan_subscriptions(&state.common, &state.commerce, step, id);
     }
     let effect = if former.is_some() { Effect::Changed } else { Effect::Created };
     follow_resource(state, step, ResourceChange { owner: id, kind, key: submitted.key(), effect });

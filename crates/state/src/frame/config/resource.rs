@@ -30,6 +30,7 @@ pub use crate::billing::rate::Rate;
 pub use crate::billing::rate_deck::{Markup, RateDeck};
 pub use crate::billing::rate_table::RateTable;
 pub use crate::billing::spend_cap::SpendCap;
+pub use crate::billing::tax_rule::{TaxRate, TaxRule};
 pub use crate::billing::terms::{AccountSettings, FraudThresholds, InvoiceSettings, Pricing, SpendLimits};
 pub use crate::callflows::callflow::Callflow;
 pub use crate::callflows::inner_network::{InnerNetwork, InnerPurpose};
@@ -163,6 +164,7 @@ macro_rules! for_each_provider_resource {
             15 rate_decks RateDeck since 1,
             17 plans Plan since 1,
             18 issuers Issuer since 1,
+            75 tax_rules TaxRule since 7,
             20 cdr_feeds CdrFeed since 1,
             21 spend_caps SpendCap since 1,
             30 exchange_rates ExchangeRate since 3,

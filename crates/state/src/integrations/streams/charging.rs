@@ -90,6 +90,7 @@ impl Common {
             free_s: 0,
             reseller_charge: None,
             jurisdiction: None,
+            bundles: Default::default(),
         }
     }
 }

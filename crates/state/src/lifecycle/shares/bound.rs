@@ -63,6 +63,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
         | Kind::CdrFeed
         | Kind::SpendCap
         | Kind::ExchangeRate
+        | Kind::TaxRule
         | Kind::AreaCode
         | Kind::NumberSupplier
         | Kind::NumberRange

@@ -18,7 +18,7 @@ const TRAVELLING_LISTS: &str = "bank_accounts invoices issuers payment_gateways 
 const STAYING_LISTS: &str = "area_codes cdr_feeds crm_templates default_shares denied_phones dunning_policies \
     exchange_rates firmware handsets hep_collectors identity_providers inner_networks mail_relays number_ranges \
     number_suppliers object_stores phone_overrides products push_services redirect_services retention sip_proxies \
-    sms_gateways speech_services spend_caps stir_shaken system_prompts webhooks";
+    sms_gateways speech_services spend_caps stir_shaken system_prompts tax_rules webhooks";
 
 #[test]
 fn each_resource_type_of_the_provider_travels_or_stays() {

@@ -57,6 +57,7 @@ fn kept(kind: Kind) -> Kept {
         | Kind::Device
         | Kind::DunningPolicy
         | Kind::ExchangeRate
+        | Kind::TaxRule
         | Kind::Extension
         | Kind::Handset
         | Kind::HepCollector

@@ -260,7 +260,7 @@ fn merge_attempts(call: &mut Call, attempts: &[Attempt], now: ClusterTime) {
         let mut charge = reported.charge.clone();
         if let Some(charge) = &mut charge {
             charge.paid_s = charge.paid_s.max(paid.map_or(0, |paid| paid.paid_s));
-            charge.free_s = paid.map_or(0, |paid| paid.free_s);
+            charge.keep_free_time_of(paid);
         }
         let to = truncate_party(&reported.to);
         let carriers = CarrierResponse::bounded(&reported.carriers);

@@ -125,6 +125,18 @@ fn listed(number: &str) -> Option<(&'static str, NumberClass)> {
     prefixes.find_map(|prefix| LISTED.get_key_value(prefix)).map(|(prefix, class)| (*prefix, *class))
 }
 
+/// Calling code, international prefix, national prefix and lengths, in a line for each country.
+pub const NUMBERING_PLANS: &str = include_str!("../../../data/numbering_plans.txt");
+
+static MOBILE: LazyLock<BTreeSet<&'static str>> = LazyLock::new(|| {
+    include_str!("../../../data/mobile.txt").lines().filter(|line| line.starts_with('+')).collect()
+});
+
+/// Whether its numbering plan has a number as mobile. Those plans change between releases, so `apply` must not call this.
+pub fn is_mobile(number: &str) -> bool {
+    (2..=number.len()).filter_map(|length| number.get(..length)).any(|prefix| MOBILE.contains(prefix))
+}
+
 static STRICT: LazyLock<BTreeSet<&'static str>> = LazyLock::new(|| {
     include_str!("../../../data/strict.txt").lines().filter(|line| line.starts_with('+')).collect()
 });

@@ -41,6 +41,7 @@ pub(super) fn charged_trunk_line() -> Arc<TrunkLine> {
         free_s: 0,
         reseller_charge: None,
         jurisdiction: None,
+        bundles: Default::default(),
     };
     Arc::new(TrunkLine { charge: Some(charge), ..TrunkLine::clone(&trunk_line("first")) })
 }

@@ -99,6 +99,7 @@ fn explain_rating(
     }
     let price = rating::current_price(ctx, config, &terms.rate_deck, call).ok().flatten();
     let class = rating::class(config, price.as_ref(), number);
+    let to = price.clone().unwrap_or_default().destination(ctx.view, tenant, (number, class));
     let name = class.to_string();
     let allowed = match terms.allow.contains(&class) {
         true if ctx.view.commerce.probation_bars(&ctx.view.common, tenant, class, number) => {
@@ -133,7 +134,7 @@ fn explain_rating(
             None => message!(deck_has_no_rate, "rate deck {} has no rate for this number", terms.rate_deck),
         },
     ));
-    let free_s = ctx.view.billing.free_seconds_left(&ctx.view.common, tenant, class);
+    let free_s = ctx.view.billing.free_seconds_left(&ctx.view.common, tenant, to);
     if free_s > 0 {
         steps.push((
             "free",

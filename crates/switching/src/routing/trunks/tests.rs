@@ -248,6 +248,37 @@ fn a_price_is_the_carriers_plus_markup_unless_the_deck_has_its_own_rate() {
 }
 
 #[test]
+fn a_bundle_knows_mobile_numbers_from_the_numbering_plan_unless_the_rate_states_a_class() {
+    let mut state = state();
+    state.common.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+    let deck = r#"{"name": "retail", "currency": "USD", "rates": [{"prefix": "+49", "per_minute": "0.1"},
+        {"prefix": "+4915", "per_minute": "0.1", "class": "international"}]}"#;
+    let plan = r#"{"name": "office", "currency": "USD",
+        "minute_bundles": [{"name": "fixed", "minutes": 9, "prefixes": ["+49"], "classes": ["international"]}]}"#;
+    let account =
+        serde_json::from_str(r#"{"balance": "9", "rate_deck": "retail", "plans": ["office"]}"#).unwrap();
+    let acme = Tenant {
+        currency: "USD".into(),
+        account: Some(account),
+        ..state.tenant(TenantId(1)).unwrap().clone()
+    };
+    let changes = vec![
+        ConfigChange::put("", serde_json::from_str::<RateDeck>(deck).unwrap()),
+        ConfigChange::put("", serde_json::from_str::<tandem_state::config::Plan>(plan).unwrap()),
+        ConfigChange::tenant(acme),
+    ];
+    fixture::apply(&mut state, 2_000, Command::Configure { changes });
+    let free = |dialled: &str| {
+        let line = route_dialled(&state, dialled).unwrap().targets[0].trunk_line.clone().unwrap();
+        line.charge.as_ref().map(|charge| (charge.free_s, charge.bundles.is_mobile)).unwrap()
+    };
+    assert_eq!(
+        ["004930123456", "004917112345", "004915112345"].map(free),
+        [(60, false), (0, true), (60, false)]
+    );
+}
+
+#[test]
 fn a_rate_without_a_class_inherits_that_of_a_shorter_prefix_unless_the_tables_know_better() {
     use tandem_state::NumberClass::{Domestic, International, Mobile, Premium};
     let mut state = state();

@@ -100,6 +100,8 @@ fn relatives(kind: &EventKind) -> Vec<EventKind> {
                 CommerceEvent::Shipment { id, is_shipped: true },
                 CommerceEvent::Frozen(true),
                 CommerceEvent::Frozen(false),
+                CommerceEvent::Notice(true),
+                CommerceEvent::Notice(false),
                 CommerceEvent::Staged(true),
                 CommerceEvent::Staged(false),
                 CommerceEvent::InvoicePaid { number: "00000017".into() },

@@ -37,6 +37,13 @@ pub struct AccountView {
     /// Standing. Whether the tenant is active, restricted, suspended or terminated.
     #[serde(default)]
     pub standing: Standing,
+    /// Customer number. The number on its invoices. Null if it gets none. Example: `"C10001"`.
+    #[serde(default)]
+    pub customer_number: Option<String>,
+    /// Last day. The day with which a notice ends the service. Example: `"2028-06-30"`.
+    #[serde(default)]
+    #[schema(format = Date)]
+    pub last_day: Option<String>,
 }
 
 impl AccountView {
@@ -56,6 +63,8 @@ impl AccountView {
             held: state.commerce.holds().get(&id).copied().unwrap_or_default().to_string(),
             survival_reserved: state.billing.held_by_nodes(id).to_string(),
             standing: state.commerce.standing(&state.common, id),
+            customer_number: settings.invoices.as_ref().map(|own| own.customer_number(id)),
+            last_day: state.billing.notice(id).map(|notice| notice.last_day.to_string()),
         })
     }
 }

@@ -83,6 +83,9 @@ pub struct InvoiceView {
     pub credited: String,
     /// Corrected invoice. For a credit note, the number of the invoice that it corrects. Example: `"00000016"`.
     pub corrects: Option<String>,
+    /// Replaced invoice. The number of the wrong invoice whose place this one takes. Example: `"00000015"`.
+    #[serde(default)]
+    pub replaces: Option<String>,
     /// Net amount. The total without tax. It is null until an invoice of an earlier release is stored. Example:
     /// `"23.71"`.
     pub net: Option<String>,
@@ -138,6 +141,7 @@ impl InvoiceView {
             date: date_of(invoice).to_string(),
             kind: if is_credit { InvoiceKind::CreditNote } else { InvoiceKind::Invoice },
             status,
+            replaces: invoice.replaces.as_ref().map(|replaced| replaced.invoice.clone()),
             due: unpaid.map(|unpaid| unpaid.due).or(invoice.due).map(rfc3339),
             open: unpaid.map_or(Money(0), |unpaid| unpaid.open).in_currency(currency),
             credited: credited.in_currency(currency),

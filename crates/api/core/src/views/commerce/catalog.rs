@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{Charged, Discount, PriceNotice};
+use tandem_state::billing::{Account, BundleBalance, Charged, Discount, MinuteBundle, PriceNotice};
 use tandem_state::config::{Plan, Product, ProductKind};
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
@@ -62,9 +62,37 @@ pub struct CatalogPlanView {
     /// Starts next month. The plan costs less than the tenant's, so an order for it takes effect at the month's end.
     #[serde(default)]
     pub starts_next_month: bool,
+    /// Terms. When the plan is charged, how it ends, and its bundles of minutes.
+    #[serde(flatten)]
+    pub terms: PlanTermsView,
+}
+
+/// The contract terms of a plan.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PlanTermsView {
     /// Months in advance. The months that are charged in advance at a time; 0 for a fee in arrears. Example: `1`.
     #[serde(default)]
     pub months_in_advance: u32,
+    /// Minimum term. In months; 0 if there is none. Example: `24`.
+    #[serde(default)]
+    pub minimum_months: u32,
+    /// Notice period. In days. Null if the plan has none. Example: `30`.
+    #[serde(default)]
+    pub notice_days: Option<u32>,
+    /// Bundles of minutes. Those of a whole month.
+    #[serde(default)]
+    pub minute_bundles: Vec<MinuteBundle>,
+}
+
+impl PlanTermsView {
+    pub fn of(plan: &Plan) -> PlanTermsView {
+        PlanTermsView {
+            months_in_advance: Charged::months(plan.charged, plan.period_months),
+            minimum_months: plan.minimum_months.unwrap_or(0),
+            notice_days: plan.notice_days,
+            minute_bundles: plan.minute_bundles.clone().unwrap_or_default(),
+        }
+    }
 }
 
 /// A downgrade that starts with the next month.
@@ -114,7 +142,7 @@ impl CatalogPlanView {
             features: plan.features.clone(),
             subscribed: false,
             starts_next_month: false,
-            months_in_advance: Charged::months(plan.charged, plan.period_months),
+            terms: PlanTermsView::of(plan),
         }
     }
 }
@@ -243,6 +271,33 @@ pub struct SubscriptionView {
     #[serde(default)]
     #[schema(format = Date)]
     pub charged_until: Option<String>,
+    /// Minimum term until. For a plan: the last day of its minimum term, unless that has passed. Example: `"2028-12-31"`.
+    #[serde(default)]
+    #[schema(format = Date)]
+    pub minimum_until: Option<String>,
+}
+
+/// A tenant's bundles of one name in the running month.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct BundleView {
+    /// Name. The name of the bundle. Example: `"uk"`.
+    pub name: String,
+    /// Seconds. This month's talk time, pro rata for a plan or an extension that came or went. Example: `60000`.
+    pub seconds: u64,
+    /// Used seconds. The talk time of the calls that have ended. Example: `1250`.
+    pub used_s: u64,
+}
+
+impl BundleView {
+    pub fn all_of(state: &State, tenant: TenantId) -> Vec<BundleView> {
+        let all = state.billing.accounts().get(&tenant).into_iter().flat_map(Account::bundles);
+        all.map(|BundleBalance { name, seconds, used_s }| BundleView {
+            name: name.to_owned(),
+            seconds,
+            used_s,
+        })
+        .collect()
+    }
 }
 
 /// A coming change of a plan's prices.
@@ -291,4 +346,7 @@ pub struct SubscriptionsView {
     /// Discounts. The percentages that the invoices take off the monthly fees.
     #[serde(default)]
     pub discounts: Vec<Discount>,
+    /// Bundles of minutes. Their size and their use in this month.
+    #[serde(default)]
+    pub minute_bundles: Vec<BundleView>,
 }

@@ -54,6 +54,9 @@ pub struct SignupPlanView {
     pub free_minutes: u32,
     /// Features. The kinds of call-flow step that the plan includes. Example: `["voicemail"]`.
     pub features: Vec<String>,
+    /// Terms. When the plan is charged, how it ends, and its bundles of minutes.
+    #[serde(flatten)]
+    pub terms: super::catalog::PlanTermsView,
 }
 
 /// The price of a sign-up.

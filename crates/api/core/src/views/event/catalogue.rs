@@ -342,6 +342,12 @@ const COMMERCE: &[Event] = &[
     ),
     ("invoice.paid", "An invoice is fully paid.", &["invoice"]),
     ("account.standing_changed", "The tenant was restricted, suspended, terminated or resumed.", &["state"]),
+    (
+        "account.notice_given",
+        "A [termination](../guide/contracts.md#termination) was set for a day, or changed.",
+        &[],
+    ),
+    ("account.notice_withdrawn", "The notice was withdrawn, so the service goes on.", &[]),
     ("account.frozen", "Staff have frozen the tenant, so its users and tokens can only read and pay.", &[]),
     ("account.unfrozen", "Staff have lifted the freeze.", &[]),
 ];

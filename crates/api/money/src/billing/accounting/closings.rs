@@ -176,7 +176,7 @@ async fn close_books(
     let (position, command) =
         (state.position, Command::from(Action::CloseBooks(seller, issuer.clone(), until)));
     if is_dry_run {
-        state.check_closing((seller, &issuer), until)?;
+        state.billing.check_closing((seller, &issuer), until)?;
     }
     let review = move || {
         let all = Closing { state: &state, seller, issuer: &issuer, until }.unsettled();

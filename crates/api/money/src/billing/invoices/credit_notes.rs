@@ -11,21 +11,17 @@ use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, hand
 use tandem_api_core::session::Session;
 use tandem_api_core::views::{CreditNoteBody, CreditNotePreviewView, CreditedLineBody, InvoiceView};
 use tandem_api_core::workers::blocking;
-use tandem_billing::invoice::{CreditNote, NamedLine, StoredDocument, check_printable};
+use tandem_billing::invoice::{CreditNote, NamedLine, StoredDocument};
 use tandem_cluster::FoundInvoice;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{InvoiceFiles, legacy};
-use tandem_state::bounds::ACTION_MAX;
-use tandem_state::command::IdempotencyKey;
-use tandem_state::commerce::{Action, TenantAction};
+use tandem_state::commerce::TenantAction;
 use tandem_state::config::Invoice;
-use tandem_state::{Command, Refusal, Reply, State, message};
+use tandem_state::{State, message};
 
-use super::{find, find_summary, print};
+use super::documents::{check_reason, commit, issued, store};
+use super::find;
 use crate::billing::rerate::await_ledger;
-
-/// The number is printed before it is committed, so another document can take it first.
-const ATTEMPTS: u32 = 5;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(issue_credit_note), Access::RESELLER, BodyLimit::JSON, ListKind::No);
@@ -50,30 +46,14 @@ pub(crate) async fn issue_credit_note(
     session.require_reseller(id)?;
     let (FoundInvoice { invoice, .. }, document) = find(&api, &session, &tenant, &number).await?;
     check(&session.view, &invoice, &config.currency, &body)?;
-    if body.reason.trim().is_empty() || body.reason.len() > ACTION_MAX {
-        return Err(Problem::invalid("reason", format!("the reason must have 1 to {ACTION_MAX} bytes")));
-    }
-    check_printable("reason", &body.reason)?;
+    check_reason(&body.reason)?;
     // A repeated request gets its first outcome, although its lines are credited by now.
     let body =
         if is_repeated(&session, key.as_ref()) { CreditNoteBody { lines: Vec::new(), ..body } } else { body };
-    for attempt in 0..ATTEMPTS {
-        unseal(&api, &mut session, &tenant, &number).await?;
-        let command = prepare(&api, &session, (&invoice, &document), &body).await?;
-        let committed =
-            api.cluster.propose(session.principal(), key_of(key.as_ref(), attempt), command).await?;
-        session.view = api.consistent_view().await?;
-        let is_sealed = session.view.billing.owner_of_sealed(&invoice.number).is_some();
-        let is_overtaken =
-            committed.outcome.as_ref().is_err_and(|why| is_sealed || matches!(why, Refusal::Conflict(_)));
-        if !is_overtaken {
-            let view = issued(&session.view, &invoice, &committed.outcome?).ok_or_else(Problem::internal)?;
-            return Ok(JsonResponse::created(committed.position, view));
-        }
-    }
-    Err(Problem::conflict(
-        "other invoices are being issued; try again in a minute, with a new Idempotency-Key",
-    ))
+    let prepare = |session: Session| prepare(&api, session, (&invoice, &document), &body);
+    let (position, reply) = commit(&api, (&mut session, key), &invoice, prepare).await?;
+    let note = issued(&session.view, id, &reply, |one| one.corrects == invoice.number)?;
+    Ok(JsonResponse::created(position, note))
 }
 
 /// Preview a credit note
@@ -108,17 +88,6 @@ pub(crate) async fn preview_credit_note(
     }))
 }
 
-/// Returns a sealed invoice to the state. If another change overtakes that, the next attempt repeats it.
-async fn unseal(api: &Api, session: &mut Session, tenant: &str, number: &str) -> Result<(), Problem> {
-    let FoundInvoice { invoice, bundle } = find_summary(api, session, tenant, number).await?;
-    if let Some(bundle) = bundle {
-        let command = api.cluster.unsealing(&session.view, bundle, &invoice.number).await?;
-        api.cluster.propose(session.principal(), None, command).await?;
-        session.view = api.consistent_view().await?;
-    }
-    Ok(())
-}
-
 /// The state machine checks the amount, because the answer depends on earlier credit notes.
 fn check(view: &State, invoice: &Invoice, currency: &str, body: &CreditNoteBody) -> Result<(), Problem> {
     if !invoice.corrects.is_empty() {
@@ -139,16 +108,6 @@ fn check(view: &State, invoice: &Invoice, currency: &str, body: &CreditNoteBody)
         ))),
         _ => Ok(()),
     }
-}
-
-/// A key stores a refusal too, so each attempt needs its own. No client can send a key with this first character.
-fn key_of(key: Option<&IdempotencyKey>, attempt: u32) -> Option<IdempotencyKey> {
-    let key = key?.clone();
-    if attempt == 0 {
-        return Some(key);
-    }
-    let shortened: String = key.key.chars().take(250).collect();
-    Some(IdempotencyKey { key: format!("\u{1}{attempt} {shortened}"), ..key })
 }
 
 /// The credit note, and what is left of each line before it.
@@ -190,35 +149,20 @@ async fn draft(
 /// Renders and stores the credit note under the next number.
 async fn prepare(
     api: &Api,
-    session: &Session,
+    session: Session,
     (invoice, document): (&Invoice, &StoredDocument),
     body: &CreditNoteBody,
-) -> Result<Command, Problem> {
+) -> Result<TenantAction, Problem> {
     let (view, (CreditNote { statement, facts }, _)) =
-        (&session.view, draft(api, session, (invoice, document), body).await?);
+        (&session.view, draft(api, &session, (invoice, document), body).await?);
     let amount = body.amount.unwrap_or(statement.total.value().negated());
-    let (number, json) = (view.next_number_of(&invoice.issuer, 0), statement.to_bytes());
-    let mut ubl = None;
-    if let Some(xml) = statement.ubl(&number).ok().filter(|_| !legacy::predates_books(view)) {
-        ubl = Some(api.cluster.store_file(xml.into_bytes()).await?);
-    }
-    let pdf = print(Arc::clone(view), invoice.tenant, statement, Some(number.clone())).await?;
-    let (document, pdf) = (api.cluster.store_file(json).await?, api.cluster.store_file(pdf).await?);
-    let (files, reason) =
-        (InvoiceFiles { number, document, pdf, due: view.time, ubl, ..facts }, body.reason.clone());
-    let action = TenantAction::IssueCreditNote {
+    let mut files =
+        Box::new(InvoiceFiles { number: view.next_number_of(&invoice.issuer, 0), due: view.time, ..facts });
+    store(api, (view, invoice.tenant), statement, &mut files).await?;
+    Ok(TenantAction::IssueCreditNote {
         invoice: invoice.number.clone(),
         amount,
-        reason,
-        files: Box::new(files),
-    };
-    Ok(Command::from(Action::Tenant(invoice.tenant, action)))
-}
-
-/// The reply has the digits of the note's number.
-fn issued(view: &State, invoice: &Invoice, reply: &Reply) -> Option<InvoiceView> {
-    let Reply::Placed(nth) = reply else { return None };
-    let digits = format!("{nth:08}");
-    let mut notes = view.invoices_of(invoice.tenant).rev().filter(|one| one.corrects == invoice.number);
-    Some(InvoiceView::of(view, notes.find(|one| one.number.ends_with(&digits))?))
+        reason: body.reason.clone(),
+        files,
+    })
 }

@@ -1,7 +1,7 @@
 //! A sign-up page's plans and prices, and the amount of the first payment.
 
 use tandem_api_core::problem::Problem;
-use tandem_api_core::views::commerce::catalog::price_text;
+use tandem_api_core::views::commerce::catalog::{PlanTermsView, price_text};
 use tandem_api_core::views::commerce::signup::{SignupOfferView, SignupPlanView, SignupQuoteView};
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{ChargeKind, Treatment};
@@ -72,6 +72,7 @@ fn describe_plan(view: &State, page: &SignupPage, plan: &Plan) -> SignupPlanView
         included_extensions: plan.included_extensions,
         free_minutes: plan.free_minutes,
         features: plan.features.clone(),
+        terms: PlanTermsView::of(plan),
     }
 }
 

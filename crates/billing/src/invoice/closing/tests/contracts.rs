@@ -9,20 +9,20 @@ use crate::invoice::NamedLine;
 
 impl Provider {
     /// Opens January with the plan `office`, which has these fields besides a fee of 31.00.
-    fn selling(terms: &Value, account: &Value) -> Provider {
+    pub(super) fn selling(terms: &Value, account: &Value) -> Provider {
         let mut provider = Provider::open(7, json!({}));
         provider.configure(office(terms));
         provider.put("acme", account.clone(), json!({}));
         provider
     }
 
-    fn subscribe(&mut self, account: &Value, plans: &[&str]) {
+    pub(super) fn subscribe(&mut self, account: &Value, plans: &[&str]) {
         let mut account = account.clone();
         account["plans"] = json!(plans);
         self.put("acme", account, json!({}));
     }
 
-    fn set_extensions(&mut self, had: u32, wanted: u32) {
+    pub(super) fn set_extensions(&mut self, had: u32, wanted: u32) {
         let digests = json!({"md5": "0".repeat(32), "sha256": "0".repeat(64)});
         for nth in had.min(wanted)..had.max(wanted) {
             let number = (101 + nth).to_string();
@@ -36,23 +36,23 @@ impl Provider {
         }
     }
 
-    fn lines(&self, nth: usize) -> Vec<String> {
+    pub(super) fn lines(&self, nth: usize) -> Vec<String> {
         let lines = self.issued[nth].statement.lines.iter();
         lines.map(|one| format!("{}, {}: {}", one.description, one.detail, one.amount)).collect()
     }
 
-    fn bill_months(&mut self, months: std::ops::RangeInclusive<u32>) {
+    pub(super) fn bill_months(&mut self, months: std::ops::RangeInclusive<u32>) {
         months.for_each(|month| self.bill_at(&format!("{month:02}-01T00")));
     }
 
-    fn invoice_now(&mut self) -> Outcome {
+    pub(super) fn invoice_now(&mut self) -> Outcome {
         let outcome = self.try_run(Action::Ledger(ACME, LedgerAction::InvoiceNow));
         self.bill();
         outcome
     }
 
     /// The deferred revenue in the state, which the full journal and the summary must have too.
-    fn deferred(&self) -> String {
+    pub(super) fn deferred(&self) -> String {
         let (account, year) = ("liabilities:deferred_revenue", period("01-01", "12-31"));
         let summary = sums(self.books(&year).summary(ACME, &[]).unwrap()).remove(account).unwrap_or_default();
         let kept = self.state.billing.accounts()[&ACME].contracts.deferred().to_string();
@@ -67,12 +67,12 @@ fn office(terms: &Value) -> ConfigChange {
     ConfigChange::put("", of::<Plan>(plan))
 }
 
-fn in_advance(months: u32) -> Value {
+pub(super) fn in_advance(months: u32) -> Value {
     json!({"charged": "in_advance", "period_months": months})
 }
 
 /// Has the plan `office` from 11 January on.
-fn customer(terms: &Value, account: &Value) -> Provider {
+pub(super) fn customer(terms: &Value, account: &Value) -> Provider {
     let mut provider = Provider::selling(terms, account);
     provider.travel(hour("01-11T00"));
     provider.subscribe(account, &["office"]);
@@ -92,7 +92,7 @@ fn the_first_invoice_has_the_part_month_and_the_next_and_the_last_credits_the_un
     assert_eq!(
         provider.lines(2),
         [
-            "Plan office, 2027-03-01 to 2027-03-31, paid in advance and not used. Corrects invoice 00000002: -21.00"
+            "Plan office, 2027-03-11 to 2027-03-31, paid in advance and not used. Corrects invoice 00000002: -21.00"
         ]
     );
     assert_eq!([provider.deferred(), provider.balance()], ["0.00", "-62.00"]);
@@ -146,6 +146,44 @@ fn a_credited_advance_is_not_credited_again_when_the_plan_ends() {
         provider.subscribe(&invoiced(), &[]);
         provider.bill_months(3..=5);
         assert_eq!([provider.balance(), provider.deferred()], [owed, "0.00"], "{kind}");
+    }
+}
+
+/// The quarter costs 93.00, and the plan ends with 77.50 of it unused.
+#[test]
+fn a_credit_note_for_an_outage_takes_nothing_from_the_credit_for_unused_time() {
+    for (credited, total) in [("10", "-77.50"), ("30", "-63.00")] {
+        let mut provider = customer(&in_advance(3), &invoiced());
+        provider.bill_months(2..=2);
+        let line = NamedLine { line: 2, amount: Some(money(credited)) };
+        provider.issue(0, provider.remainder(0).credit_lines(&[line], "outage").unwrap());
+        provider.travel(hour("02-15T00"));
+        provider.subscribe(&invoiced(), &[]);
+        provider.invoice_now().unwrap();
+        assert_eq!([provider.totals().remove(1), provider.deferred()], [total, "0.00"]);
+        let terms = provider.issued[1].statement.payment_terms();
+        assert!(
+            terms.contains("is set against your earlier invoices") && !terms.contains("includes"),
+            "{terms}"
+        );
+    }
+}
+
+#[test]
+fn an_invoice_stays_written_off_whenever_its_plan_ends() {
+    for day in 2..28 {
+        let mut provider = customer(&in_advance(3), &taxed("20", "net"));
+        provider.bill_months(2..=2);
+        let all = LedgerAction::WriteOff { invoice: "00000001".into(), amount: None, reason: "gone".into() };
+        provider.run(Action::Ledger(ACME, all));
+        provider.travel(hour(&format!("02-{day:02}T07")));
+        provider.subscribe(&invoiced(), &[]);
+        provider.invoice_now().unwrap();
+        assert_eq!(
+            (provider.balance(), provider.status(0)),
+            ("0.00".to_owned(), PaymentStatus::WrittenOff),
+            "{day}"
+        );
     }
 }
 
