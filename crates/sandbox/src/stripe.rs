@@ -1,4 +1,4 @@
-//! A fake of Stripe: Checkout, saved cards, refunds, disputes, idempotency keys and signed webhooks.
+//! A fake of Stripe: Checkout, saved cards, direct debits, refunds, disputes, idempotency keys and signed webhooks.
 //!
 //! `/v1` accepts any key that starts with `sk_test_`, and lists every kind of object, such as `GET /v1/charges`.
 //! `POST {checkout_url}/pay` pays a session. Its form field `card`, `declines` or `authenticates`, makes a saved card
@@ -14,11 +14,15 @@
 //! | `dispute` | `payment_intent` | withdraws a payment |
 //! | `win-dispute` | `dispute` | reinstates it |
 //! | `fail-refund` | `refund` | returns a refund |
+//! | `end-debit` | `payment_intent`, `code` | pays a debit, or with a `code` refuses it |
+//! | `verify-account` | `setup_intent` | ends the wait of a mandate that was given with `card=microdeposits` |
+//! | `revoke-mandate` | `mandate` | cancels a mandate |
 
 mod account;
 mod api;
 mod cards;
 mod control;
+mod debits;
 mod form;
 mod page;
 mod reversals;

@@ -4,6 +4,7 @@ use axum::http::StatusCode;
 use serde_json::{Value, json};
 
 use super::account::{Account, Answer, Error, number, text};
+use super::debits::{check_currency, debit_type};
 use super::form::check;
 
 /// The last digits of the cards that refuse off-session charges. They are those of Stripe's test cards.
@@ -71,7 +72,13 @@ impl Account {
             &["payment_method_types", "metadata"],
         )?;
         check_charge(number(form, "/amount"), text(form, "/currency"))?;
-        self.card_of(form)?;
+        check_currency(form)?;
+        if text(&self.card_of(form)?, "/type") != debit_type(form).unwrap_or("card") {
+            return Err(Error::invalid(
+                "payment_intent_incompatible_payment_method",
+                "Its type is not allowed.",
+            ));
+        }
         let id = self.create("pi", "payment_intent", form.clone());
         self.update(&id, json!({"status": "requires_confirmation", "amount_received": 0}));
         self.emit("payment_intent.created", &id);
@@ -79,7 +86,7 @@ impl Account {
     }
 
     pub(super) fn confirm_intent(&mut self, id: &str, form: &Value) -> Answer {
-        check(form, &["off_session"], &[])?;
+        check(form, &["off_session"], &["mandate"])?;
         let intent = self.get("payment_intent", id)?;
         if text(&intent, "/status") != "requires_confirmation" {
             return Err(Error::invalid(
@@ -88,6 +95,7 @@ impl Account {
             ));
         }
         match text(&self.card_of(&intent)?, "/card/last4") {
+            _ if debit_type(&intent).is_some() => self.submit_debit(id, &intent, form),
             DECLINES => Err(self.decline(id, "card_declined", "Your card was declined.")),
             AUTHENTICATES => {
                 Err(self.decline(id, "authentication_required", "Your card requires authentication."))

@@ -59,6 +59,12 @@ impl Account {
             "win-dispute" => return self.win_dispute(text(body, "/dispute")),
             "lose-dispute" => return self.lose_dispute(text(body, "/dispute")),
             "fail-refund" => return self.fail_refund(text(body, "/refund")),
+            "end-debit" => return self.end_debit(text(body, "/payment_intent"), text(body, "/code")),
+            "verify-account" => {
+                let intent = text(body, "/setup_intent");
+                return self.get("setup_intent", intent).map(|_| self.verify_account(intent));
+            }
+            "revoke-mandate" => return self.revoke_mandate(text(body, "/mandate")),
             _ => return Err(Error::missing(action)),
         }
         Ok(json!({}))

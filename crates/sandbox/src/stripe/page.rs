@@ -7,6 +7,7 @@ use axum::routing::{get, post};
 use serde_json::Value;
 
 use super::account::{Answer, Error, number, text};
+use super::debits::debit_type;
 use super::sessions::{is_setup, saves_card};
 use super::{Shared, form};
 use crate::lock;
@@ -65,11 +66,14 @@ fn form_page(session: Answer, alert: &str) -> Response {
 
 fn form_of(session: &Value, alert: &str) -> String {
     let name = escape(text(session, "/line_items/0/price_data/product_data/name"));
+    let is_mandate = debit_type(session).is_some();
     let heading = match is_setup(session) {
+        true if is_mandate => "<h1>Give a direct debit mandate</h1><p>Nothing is debited now.</p>".to_owned(),
         true => "<h1>Save a card</h1><p>Nothing is charged now.</p>".to_owned(),
         false => format!(r#"<h1>{name}</h1><p class="amount">{}</p>"#, escape(&amount(session))),
     };
-    let (url, choice) = (escape(text(session, "/url")), if saves_card(session) { CARD_CHOICE } else { "" });
+    let (url, choice) =
+        (escape(text(session, "/url")), if saves_card(session) && !is_mandate { CARD_CHOICE } else { "" });
     format!(
         r#"{heading}{alert}<form method="post" action="{url}/pay">{choice}<button>Pay</button>
 <button formaction="{url}/decline">Decline</button><button formaction="{url}/cancel">Cancel</button></form>"#

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::account::{Account, Answer, Error, number, text};
 use super::cards::check_charge;
+use super::debits::{check_currency, debit_type};
 use super::form::check;
 
 const SESSION: &str = "checkout.session";
@@ -31,6 +32,7 @@ impl Account {
     /// The session keeps all fields of its form, which is more than Stripe returns.
     pub(super) fn create_session(&mut self, form: &Value) -> Answer {
         check(form, &["mode", "success_url"], &OPTIONAL)?;
+        check_currency(form)?;
         if saves_card(form) {
             self.get("customer", text(form, "/customer"))?;
         }
@@ -86,9 +88,12 @@ impl Account {
     /// The customer enters a card that has this behaviour in later charges.
     pub(super) fn complete_session(&mut self, id: &str, behaviour: &str) -> Answer {
         let session = self.open_session(id)?;
-        let card = self.create_card(behaviour, session.get("customer").filter(|_| saves_card(&session)));
-        let fields =
-            if is_setup(&session) { self.set_up(&session, &card) } else { self.pay(&session, &card)? };
+        let fields = if let Some(kind) = debit_type(&session) {
+            self.give_mandate(&session, kind, behaviour)
+        } else {
+            let card = self.create_card(behaviour, session.get("customer").filter(|_| saves_card(&session)));
+            if is_setup(&session) { self.set_up(&session, &card) } else { self.pay(&session, &card)? }
+        };
         self.update(id, fields);
         let session = self.update(id, json!({"status": "complete", "url": null}));
         self.emit("checkout.session.completed", id);
