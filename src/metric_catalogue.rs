@@ -489,6 +489,7 @@ const TRUNKS: &[Metric] = &[
 const COMMERCE: &[Metric] = &[
     gauge("tandem_orders_waiting", "Orders that wait for a number supplier."),
     gauge("tandem_port_orders_waiting", "Port orders that are in progress at a supplier with an API."),
+    gauge("tandem_invoices_being_debited", "Unpaid invoices whose direct debit is announced or pending."),
     gauge("tandem_payments_waiting", "Payments and refunds that wait for a payment gateway."),
     gauge(
         "tandem_tasks_failing",

@@ -53,7 +53,13 @@ const TIMES: [(&str, &[&str]); 2] = [
     ),
     (
         "it stays, as a record of the past or a date of the calendar",
-        &["Erasure.imported_until", "PhoneVerdict.at", "Pool.changed", "Prepaid.charged"],
+        &[
+            "Collection.created",
+            "Erasure.imported_until",
+            "PhoneVerdict.at",
+            "Pool.changed",
+            "Prepaid.charged",
+        ],
     ),
 ];
 

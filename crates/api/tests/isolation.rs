@@ -41,6 +41,12 @@ const NARROWED_ROUTES: &[&str] = &[
     "/v1/bank-transfers/{id}/unassign",
     "/v1/blocks",
     "/v1/closed-periods",
+    "/v1/debit-collection-preview",
+    "/v1/debit-collections",
+    "/v1/debit-collections/{id}/cancel",
+    "/v1/debit-collections/{id}/confirm",
+    "/v1/debit-collections/{id}/file",
+    "/v1/mandates",
     "/v1/journal",
     "/v1/reports/balances",
     "/v1/reports/receivables",
@@ -409,7 +415,11 @@ fn body_for(path: &str) -> Value {
             json!({"amount": "100.00"})
         }
         "/v1/closed-periods" => json!({"until": "2020-01-01"}),
+        "/v1/tenants/{tenant}/mandate" => {
+            json!({"reference": "A-1", "holder": "None", "iban": "DE89370400440532013000", "signed": "2026-01-08"})
+        }
         "/v1/tenants/{tenant}/payments/{id}/refunds"
+        | "/v1/tenants/{tenant}/payments/{id}/return"
         | "/v1/tenants/{tenant}/invoices/{number}/credit-note-preview"
         | "/v1/tenants/{tenant}/invoices/{number}/credit-notes" => {
             json!({"reason": "none"})

@@ -46,6 +46,7 @@ pub use self::reissue::Replacing;
 pub use self::remainder::{NamedLine, Remainder};
 pub use self::statement::{CorrectedInvoice, Party, Statement, StoredDocument};
 pub use self::tax::{ConvertedTax, TaxLine};
+pub(crate) use self::ubl::xml::Xml;
 
 /// The content of an unrounded invoice, without its number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,6 +5,7 @@
 
 pub mod accounting;
 pub mod cdr;
+pub mod collection_file;
 pub mod csv;
 pub mod invoice;
 pub mod offers;

@@ -1,6 +1,7 @@
 //! Stripe's amounts, objects and webhook events, as reports for the state's payments.
 
 mod amount;
+mod debit;
 mod event;
 mod object;
 mod signature;
@@ -10,6 +11,7 @@ mod tests;
 use serde_json::Value;
 
 pub use amount::to_units;
+pub use debit::{is_revoked, method_type, read_mandate, revoked};
 pub use event::{read_event, sealed_payment_of};
 pub use object::{
     Reading, WrongAmount, decline, ended, failure, read_card, read_dispute, read_intent, read_refund,

@@ -3,6 +3,7 @@
 //! The outbox holds only a mail's topic. The text is written from the state when the mail is sent, and a repeated mail
 //! has the same `Message-ID`.
 
+mod debits;
 mod orders;
 mod payments;
 mod ports;
@@ -96,6 +97,8 @@ fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {
         Topic::PaymentReceived(id) => payments::received(reader, view.commerce.payment(tenant, id)?),
         Topic::PaymentCancelled(id) => payments::cancelled(reader, view.commerce.payment(tenant, id)?),
         Topic::PaymentFailed(id) => payments::failed(reader, view.commerce.payment(tenant, id)?),
+        Topic::DebitNotice(id) => debits::announced(reader, view.commerce.payment(tenant, id)?)?,
+        Topic::DebitReturned(id) => debits::returned(reader, view.commerce.payment(tenant, id)?)?,
         Topic::Dunning(action) => payments::dunning(reader, action)?,
         Topic::ComingPrices => prices::coming(reader)?,
         Topic::Notice => termination::confirmed(reader)?,

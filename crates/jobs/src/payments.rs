@@ -1,9 +1,10 @@
-//! Carries out card payments and refunds at gateways.
+//! Carries out card payments, direct debits and refunds at gateways.
 //!
 //! Each step can be repeated at any point. Webhooks usually bring a result first; without them, polling does.
 
 mod charge;
 mod checkout;
+mod mandate;
 mod reversals;
 mod run;
 
@@ -49,6 +50,9 @@ impl Worker for Payments {
         match work {
             Work::Payment(tenant, id) => {
                 let Some(payment) = view.commerce.payment(*tenant, *id).cloned() else { return Ok(()) };
+                if payment.is_scheduled() {
+                    return Ok(());
+                }
                 Run { cluster, stripe, tenant: *tenant, payment }.advance().await
             }
             // A refusal means that the card is already gone.

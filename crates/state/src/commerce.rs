@@ -9,6 +9,7 @@ pub mod bank;
 pub(crate) mod catalog;
 pub(crate) mod customer;
 pub(crate) mod cutover;
+pub mod debit;
 pub(crate) mod dunning;
 mod event;
 mod freeze;
@@ -217,6 +218,7 @@ impl Commerce {
         // Another system may collect from the cards of a staged tenant.
         let cards = cards.iter().filter(|_| !common.is_staged(tenant));
         cards.for_each(|card| drop(self.remove_card(common, outbox, step, tenant, card)));
+        self.erase_bank_details(common, outbox, tenant);
         for payment in rows_of(&self.payments, tenant) {
             outbox.remove_work(Work::Payment(tenant, payment.id));
         }
@@ -226,10 +228,11 @@ impl Commerce {
         }
     }
 
-    /// Forgets the cards of a restored tenant. Its deletion has removed them at the gateway.
+    /// Forgets the cards and the mandate that a restored tenant had at its gateway. Its deletion has removed them there.
     pub(crate) fn forget_cards(&mut self, tenant: TenantId) {
         if let Some(customer) = self.customers.get_mut(&tenant) {
             customer.cards.clear();
+            customer.mandate.take_if(|mandate| mandate.at_gateway().is_some());
         }
     }
 

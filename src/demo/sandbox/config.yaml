@@ -13,7 +13,12 @@ number_suppliers:
     prefixes: ["+44161"]
 
 payment_gateways:
-  - {name: sandbox, kind: stripe, url: "$URL/stripe", secret_key: sk_test_sandbox, webhook_secret: whsec_sandbox}
+  - name: sandbox
+    kind: stripe
+    url: "$URL/stripe"
+    secret_key: sk_test_sandbox
+    webhook_secret: whsec_sandbox
+    direct_debit: {schemes: [sepa, bacs, ach]}
 
 redirect_services:
   - name: sandbox-yealink

@@ -11,6 +11,7 @@ export const REFUSALS = {
   out_of_stock: ({ name }) => t("{name} is out of stock.", { name }),
   not_on_sale: ({ name }) => t("{name} is not on sale for this account.", { name }),
   order_completed: () => t("The order is completed. Release its numbers or cancel its add-ons instead."),
+  being_debited: () => t("A direct debit is collecting this invoice."),
   card_being_charged: () => t("A saved card is being charged for this invoice."),
   below_top_up: () => t("Enter at least the amount of one top-up."),
   too_many_decimals: () => t("The amount has too many decimal places."),

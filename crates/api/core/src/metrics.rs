@@ -67,6 +67,12 @@ fn refresh_commerce(view: &State) {
     gauge!("tandem_orders_waiting").set(tasks(|work, _| matches!(work, Work::Order(..))));
     gauge!("tandem_port_orders_waiting").set(tasks(|work, _| matches!(work, Work::Port(..))));
     gauge!("tandem_payments_waiting").set(tasks(|work, _| matches!(work, Work::Payment(..))));
+    let debits = view
+        .billing
+        .receivables()
+        .keys()
+        .filter_map(|(tenant, number)| view.commerce.pending_debit(*tenant, number));
+    gauge!("tandem_invoices_being_debited").set(saturating_u32(debits.count()));
     gauge!("tandem_tasks_failing").set(tasks(|_, status| !status.error.is_empty()));
     let overdue = view.billing.receivables().values().filter(|unpaid| unpaid.due < view.time);
     gauge!("tandem_invoices_overdue").set(saturating_u32(overdue.count()));

@@ -2,6 +2,7 @@
 //! [`journal`] reads the accounts' books.
 
 mod accounts;
+mod collections;
 mod entered;
 pub mod journal;
 mod payers;
@@ -23,6 +24,7 @@ use tandem_state::{ClusterTime, State, TenantId};
 use utoipa::ToSchema;
 
 pub use self::accounts::Accounts;
+pub use self::collections::Collections;
 pub use self::entered::Entered;
 use self::payers::Payers;
 pub use self::plan::{Plan, Undone};

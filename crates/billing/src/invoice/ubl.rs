@@ -6,7 +6,7 @@ mod legacy;
 mod peppol;
 mod requirements;
 mod sums;
-mod xml;
+pub(super) mod xml;
 
 use std::collections::BTreeSet;
 

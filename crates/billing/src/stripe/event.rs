@@ -1,7 +1,7 @@
 //! Reads webhook events, which may repeat and come in any order.
 
 use serde_json::Value;
-use tandem_state::commerce::{GatewayReport, Payment, PaymentMethod, PaymentState};
+use tandem_state::commerce::{GatewayReport, Payment, PaymentState};
 use tandem_state::{State, TenantId};
 
 use super::object::{Reading, WrongAmount, amount, paid, withdrawal};
@@ -45,7 +45,7 @@ pub(super) fn report_of(payment: &Payment, kind: &str, object: &Value) -> Option
 
 fn read(payment: &Payment, kind: &str, object: &Value) -> Reading {
     let id = text(object, "/id").to_owned();
-    let is_setup = payment.request.method == PaymentMethod::CardSetup;
+    let is_setup = payment.request.method.is_setup();
     match kind {
         "checkout.session.async_payment_failed" => {
             Ok(Some(GatewayReport { session: id, ..failure("The bank refused the payment.") }))

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tandem_state::billing::money::Money;
-use tandem_state::commerce::{Card, Dispute, GatewayReport, Payment, PaymentMethod, PaymentState, Refund};
+use tandem_state::commerce::{Card, Dispute, GatewayReport, Payment, PaymentState, Refund};
 
 use super::amount::from_units;
 use super::{REFUND_KEY, text};
@@ -56,9 +56,10 @@ pub(super) fn paid(payment: &Payment, object: &Value, field: &str) -> Result<Gat
     if is_right { Ok(ended(PaymentState::Succeeded)) } else { Err(WrongAmount) }
 }
 
-/// Reads a Checkout Session. A card set-up succeeds only together with its card, so this reports just its SetupIntent.
+/// Reads a Checkout Session. A set-up succeeds only together with its card or mandate, so this reports just its
+/// SetupIntent.
 pub fn read_session(payment: &Payment, session: &Value) -> Reading {
-    let is_setup = payment.request.method == PaymentMethod::CardSetup;
+    let is_setup = payment.request.method.is_setup();
     let (report, intent) = match (text(session, "/status"), text(session, "/payment_status")) {
         ("complete", _) if is_setup => (GatewayReport::default(), text(session, "/setup_intent")),
         (_, "paid") => (paid(payment, session, "amount_total")?, text(session, "/payment_intent")),
@@ -70,10 +71,13 @@ pub fn read_session(payment: &Payment, session: &Value) -> Reading {
 
 /// Reads a PaymentIntent. On a Checkout page the customer can try again, so a declined attempt there ends nothing.
 pub fn read_intent(payment: &Payment, intent: &Value) -> Reading {
-    let is_off_session = payment.request.method == PaymentMethod::SavedCard;
+    let is_off_session = payment.request.method.is_off_session();
     let received = if intent.get("amount_received").is_some() { "amount_received" } else { "amount" };
     let report = match text(intent, "/status") {
         "succeeded" => paid(payment, intent, received)?,
+        "requires_action" | "requires_payment_method" if payment.debit.is_some() => {
+            super::debit::refusal(intent)
+        }
         "requires_action" if is_off_session => needs_customer(),
         "requires_payment_method" if is_off_session => decline(intent),
         "canceled" if is_off_session => failure("The payment was cancelled at the payment gateway."),

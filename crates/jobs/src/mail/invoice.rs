@@ -5,6 +5,8 @@ use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
 use tandem_integrations::RemoteError;
 use tandem_state::FileHash;
+use tandem_state::billing::money::Money;
+use tandem_state::commerce::debit::Debits;
 use tandem_state::config::Invoice;
 use tandem_transport::smtp::Attachment;
 
@@ -23,12 +25,15 @@ pub(super) async fn compose(
     let content = match (stored, pdf) {
         (Some(StoredDocument::Rounded(mut statement)), Some(pdf)) => {
             let view = cluster.view();
-            let card =
-                view.commerce.collecting_card(&view.common, invoice.tenant).map(|card| card.last4.clone());
             let ubl = ubl.or_else(|| statement.ubl(&number).ok().map(String::into_bytes));
             // The attachments stay in the language of their issue.
             statement.language = t.language();
-            Some(rounded(id, &number, &statement, (pdf, ubl), card.as_deref()))
+            let collection = match Debits::of(&view).collecting_mandate(invoice.tenant) {
+                Some(mandate) => debit_notice(&statement, &mandate.last4),
+                None => (view.commerce.collecting_card(&view.common, invoice.tenant))
+                    .and_then(|card| statement.collection_notice(&card.last4)),
+            };
+            Some(rounded(id, &number, &statement, (pdf, ubl), collection))
         }
         (Some(StoredDocument::Unrounded(document)), pdf) => {
             let render =
@@ -45,20 +50,31 @@ async fn read_if_some(cluster: &Cluster, file: Option<FileHash>) -> Result<Optio
     read(cluster, file).await.map(Some)
 }
 
-/// `card` has the last digits of the saved card from which invoices are collected.
+/// The sentence for an invoice that is collected by direct debit, if an amount is due.
+fn debit_notice(statement: &Statement, last4: &str) -> Option<String> {
+    let (t, amount) = (statement.locale(), statement.balance_due());
+    (statement.due.is_some() && amount.value() > Money(0)).then(|| {
+        t.tr_with(
+            "We will collect {amount} by direct debit from your bank account ending in {digits}, and will tell you \
+             the date beforehand. Please do not transfer it.",
+            &[("amount", &t.money(&statement.currency, &amount)), ("digits", &last4)],
+        )
+    })
+}
+
+/// `collection` says how the amount is collected, unless the customer must pay it.
 fn rounded(
     id: String,
     number: &str,
     statement: &Statement,
     (pdf, ubl): (Vec<u8>, Option<Vec<u8>>),
-    card: Option<&str>,
+    collection: Option<String>,
 ) -> Content {
     let Statement { from, until, currency, total, .. } = statement;
     let (t, subject) = (statement.locale(), statement.heading(number));
     let file = format!("{} {number}", statement.title()).to_lowercase().replace(' ', "-");
     let mut attachments: Vec<Attachment> = vec![(format!("{file}.pdf"), "application/pdf", pdf)];
     attachments.extend(ubl.map(|xml| (format!("{file}.xml"), "application/xml", xml)));
-    let collection = card.and_then(|last4| statement.collection_notice(last4));
     let transfer = statement.transfer_details(number).filter(|_| collection.is_none());
     let transfer = transfer.map(|text| text + "\n").unwrap_or_default();
     let terms = collection.unwrap_or_else(|| statement.payment_terms());

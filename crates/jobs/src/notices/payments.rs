@@ -10,12 +10,16 @@ pub(super) const BILLING_PAGE: &str = "billing";
 pub(super) fn received(reader: &Reader<'_>, payment: &Payment) -> Notice {
     let (t, amount) = (reader.t, reader.amount_in(payment.request.amount, &payment.currency));
     let purpose = purpose(t, payment);
-    let opening = match payment.request.method == PaymentMethod::BankTransfer {
-        true => t.tr_with(
+    let opening = match payment.request.method {
+        PaymentMethod::DirectDebit => t.tr_with(
+            "Thank you. We have collected {amount}{purpose} by direct debit.",
+            &[("amount", &amount), ("purpose", &purpose)],
+        ),
+        PaymentMethod::BankTransfer => t.tr_with(
             "Thank you. We have received your bank transfer of {amount}{purpose}.",
             &[("amount", &amount), ("purpose", &purpose)],
         ),
-        false => t.tr_with(
+        _ => t.tr_with(
             "Thank you. We have received your card payment of {amount}{purpose}.",
             &[("amount", &amount), ("purpose", &purpose)],
         ),
@@ -57,6 +61,8 @@ pub(super) fn dunning(reader: &Reader<'_>, action: DunningAction) -> Option<Noti
     reader.view.commerce.customer(reader.id).dunning.action?;
     let overdue =
         reader.view.billing.receivables_of(reader.id).filter(|(_, one)| one.due <= reader.view.time);
+    let overdue =
+        overdue.filter(|(number, _)| reader.view.commerce.pending_debit(reader.id, number).is_none());
     let invoices = overdue.map(|(number, one)| {
         reader.t.tr_with(
             "Invoice {number}: {amount}, due on {day}",

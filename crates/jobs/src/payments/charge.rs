@@ -1,7 +1,7 @@
-//! Charges a saved card while the customer is away.
+//! Charges a saved card, or debits a bank account, while the customer is away.
 //!
-//! A PaymentIntent can be confirmed only once, and Tandem confirms only the one whose ID it has committed. So no card
-//! is charged twice, even if the gateway has forgotten an idempotency key.
+//! A PaymentIntent can be confirmed only once, and Tandem confirms only the one whose ID it has committed. So nothing
+//! is collected twice, even if the gateway has forgotten an idempotency key.
 
 use serde_json::Value;
 use tandem_billing::stripe::{self, text};
@@ -29,8 +29,13 @@ impl Run<'_> {
 
     async fn create_intent(&mut self) -> Step {
         let Some(units) = self.units().await? else { return Ok(()) };
-        let card = self.stripe.get(&format!("payment_methods/{}", self.payment.request.card)).await?;
-        let customer = card.as_ref().map_or("", |card| text(card, "/customer"));
+        let method = self.mandate().map_or(&self.payment.request.card, |known| &known.method).clone();
+        let scheme = self.payment.debit.as_ref().map(|debit| debit.mandate.scheme);
+        let saved = self.stripe.get(&format!("payment_methods/{method}")).await?;
+        let customer = saved.as_ref().map_or("", |saved| text(saved, "/customer"));
+        if scheme.is_some() && (customer.is_empty() || self.is_mandate_revoked().await?) {
+            return self.report(stripe::revoked()).await;
+        }
         if customer.is_empty() {
             return self.fail("The payment gateway no longer has this card. Save it again.").await;
         }
@@ -38,8 +43,8 @@ impl Run<'_> {
             ("amount", &units),
             ("currency", &self.payment.currency.to_lowercase()),
             ("customer", customer),
-            ("payment_method", &self.payment.request.card),
-            ("payment_method_types[0]", "card"),
+            ("payment_method", &method),
+            ("payment_method_types[0]", scheme.map_or("card", stripe::method_type)),
         ]);
         fields.extend(self.metadata("metadata"));
         match self.stripe.create("payment_intents", &self.key("intent"), &fields).await? {
@@ -66,7 +71,9 @@ impl Run<'_> {
 
     async fn send_confirmation(&self, path: &str) -> Result<Answer, RemoteError> {
         let path = format!("{path}/confirm");
-        match self.stripe.act(&path, &form([("off_session", "true")])).await? {
+        let mut fields = form([("off_session", "true")]);
+        fields.extend(self.mandate().into_iter().flat_map(|known| form([("mandate", &known.id)])));
+        match self.stripe.act(&path, &fields).await? {
             // Some servers with Stripe's API, such as localstripe, do not know the parameter here.
             Err(rejection) if rejection.message().contains("off_session") => {
                 self.stripe.act(&path, &Form::new()).await

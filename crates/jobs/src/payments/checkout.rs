@@ -1,4 +1,4 @@
-//! Payments and card set-ups on Stripe's Checkout page.
+//! Payments, and the set-up of cards and mandates, on Stripe's Checkout page.
 //!
 //! The customer sees only the session whose ID is committed, so a duplicate from a repeated request expires unused.
 
@@ -20,11 +20,21 @@ impl Run<'_> {
     }
 
     fn is_setup(&self) -> bool {
-        self.payment.request.method == PaymentMethod::CardSetup
+        self.payment.request.method.is_setup()
     }
 
     fn saves_card(&self) -> bool {
         self.is_setup() || self.payment.request.saves_card
+    }
+
+    /// The type of the payment method that is saved.
+    fn method_type(&self) -> Option<&'static str> {
+        match self.payment.request.method {
+            PaymentMethod::MandateSetup => {
+                self.stripe.0.debit_scheme(&self.payment.currency).map(stripe::method_type)
+            }
+            _ => Some("card"),
+        }
     }
 
     async fn open_session(&mut self) -> Step {
@@ -33,7 +43,10 @@ impl Run<'_> {
             Ok(customer) => customer,
             Err(rejection) => return self.fail_with(rejection).await,
         };
-        let fields = self.session_form(&units, &customer);
+        let Some(kind) = self.method_type() else {
+            return self.fail("The payment gateway no longer offers direct debit.").await;
+        };
+        let fields = self.session_form(&units, &customer, kind);
         match self.stripe.create("checkout/sessions", &self.key("session"), &fields).await? {
             Ok(session) => {
                 let (session, checkout_url) = (id_of(&session)?, text(&session, "/url").to_owned());
@@ -75,7 +88,7 @@ impl Run<'_> {
         self.stripe.create("customers", &self.key("customer"), &fields).await
     }
 
-    fn session_form(&self, units: &str, customer: &str) -> Form {
+    fn session_form(&self, units: &str, customer: &str, kind: &str) -> Form {
         let back = with_query(&self.payment.request.return_url, &format!("payment={}", self.payment.id));
         let mut fields = form([
             ("mode", if self.is_setup() { "setup" } else { "payment" }),
@@ -86,7 +99,7 @@ impl Run<'_> {
         ]);
         fields.extend(self.metadata("metadata"));
         if self.saves_card() {
-            fields.extend(form([("customer", customer), ("payment_method_types[0]", "card")]));
+            fields.extend(form([("customer", customer), ("payment_method_types[0]", kind)]));
         }
         fields.extend(if self.is_setup() {
             self.metadata("setup_intent_data[metadata]")

@@ -26,10 +26,16 @@ pub(super) struct Run<'a> {
 impl Run<'_> {
     pub(super) async fn advance(&mut self) -> Step {
         let method = self.payment.request.method;
+        let is_mandate = method == PaymentMethod::MandateSetup;
         match self.payment.state {
-            PaymentState::Pending if method == PaymentMethod::SavedCard => self.charge().await?,
+            PaymentState::Pending if method.is_off_session() => self.charge().await?,
+            // Its page is complete.
+            PaymentState::Pending if is_mandate && !self.payment.intent.is_empty() => {}
             PaymentState::Pending => self.check_out().await?,
             _ => {}
+        }
+        if is_mandate {
+            return self.save_mandate().await;
         }
         // A card that cannot be read must not hold up a refund.
         let saved = self.save_card().await;

@@ -11,6 +11,7 @@ use super::peppol::check_scheme_at;
 use super::rate_deck::check_currency;
 use super::{Treatment, check_peppol_id};
 use crate::bounds::{DISPLAY_NAME_MAX, ISSUERS_MAX, excerpt};
+use crate::commerce::debit::SepaCreditor;
 use crate::config::{
     Common, PostalAddress, Resource, ResourceEnv, ValidationError, check_email, check_name, check_vat_id,
 };
@@ -98,6 +99,12 @@ pub struct Issuer {
     #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timezone: Option<String>,
+    /// SEPA direct debit. With it, the issuer collects invoices by file, to its IBAN. If omitted, the issuer keeps the
+    /// setting; an empty object removes it.
+    #[n(37, since = 7)]
+    #[field(kept)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sepa: Option<SepaCreditor>,
 }
 
 /// Invoice numbers that consist of a prefix and eight digits.
@@ -191,12 +198,16 @@ pub(crate) fn check_address(field: &'static str, lines: &[String]) -> Result<(),
     Ok(())
 }
 
+/// The remainder of ISO 7064 MOD 97-10, in which a letter counts as two digits.
+pub(crate) fn remainder_of_97(text: impl Iterator<Item = char>) -> Option<u32> {
+    let mut digits = text.map(|c| c.to_digit(36));
+    digits.try_fold(0, |rest, digit| digit.map(|d| (rest * if d < 10 { 10 } else { 100 } + d) % 97))
+}
+
 /// Checks an IBAN's length and check digits (ISO 13616).
-fn is_iban(text: &str) -> bool {
+pub(crate) fn is_iban(text: &str) -> bool {
     let plain: Vec<char> = text.chars().filter(|c| *c != ' ').collect();
-    let mut rotated = plain.iter().skip(4).chain(plain.iter().take(4)).map(|c| c.to_digit(36));
-    let rest =
-        rotated.try_fold(0, |rest, digit| digit.map(|d| (rest * if d < 10 { 10 } else { 100 } + d) % 97));
+    let rest = remainder_of_97(plain.iter().skip(4).chain(plain.iter().take(4)).copied());
     (15..=34).contains(&plain.len()) && text.len() <= 42 && rest == Some(1)
 }
 
@@ -217,6 +228,7 @@ impl Issuer {
                 reason!(BadFormat as bad_check_digits, "has a wrong length or wrong check digits"),
             ));
         }
+        self.sepa.as_ref().map_or(Ok(()), |sepa| sepa.check(self))?;
         if !self.email.is_empty() {
             check_email("email", &self.email)?;
         }

@@ -23,7 +23,7 @@ pub struct Receivable {
     pub open: Money,
     #[n(2)]
     pub due: ClusterTime,
-    /// The automatic attempts to charge a saved card for it.
+    /// The automatic attempts to collect it. `u32::MAX` bars any further one.
     #[n(3)]
     pub attempts: u32,
 }
@@ -428,6 +428,19 @@ impl Billing {
             }
         }
         self.receivables.extend(reopened);
+    }
+
+    pub(crate) fn set_collection_attempts(&mut self, tenant: TenantId, invoice: &str, attempts: u32) {
+        if let Some(unpaid) = self.receivables.get_mut(&(tenant, invoice.to_owned())) {
+            unpaid.attempts = attempts;
+        }
+    }
+
+    /// Makes an unpaid invoice due no earlier than at this time.
+    pub(crate) fn defer_due_time(&mut self, tenant: TenantId, invoice: &str, time: ClusterTime) {
+        if let Some(unpaid) = self.receivables.get_mut(&(tenant, invoice.to_owned())) {
+            unpaid.due = unpaid.due.max(time);
+        }
     }
 
     pub(crate) fn count_collection_attempt(&mut self, tenant: TenantId, invoice: &str) {

@@ -18,8 +18,14 @@ use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
 /// The reasons of a payment's entries begin so, and its ID follows.
-const OF_PAYMENT: [&str; 4] =
-    ["bank transfer ", "card payment ", "refund of payment ", "dispute of payment "];
+const OF_PAYMENT: [&str; 6] = [
+    "bank transfer ",
+    "card payment ",
+    "direct debit ",
+    "refund of payment ",
+    "dispute of payment ",
+    "return of payment ",
+];
 /// An ID follows the clock, so no number in a typed reason is as long.
 const ID_DIGITS_MIN: usize = 13;
 

@@ -4,6 +4,7 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::customer::set_standing;
+use super::debit::{CollectionAction, DebitAction, DebitBook};
 use super::signup::sign_up;
 use super::*;
 use crate::apply::Publication;
@@ -64,6 +65,9 @@ pub enum Action {
     /// Closes the books of such an owner before a day: those of one issuer, or with an empty name all of them.
     #[n(89, since = 6)]
     CloseBooks(#[n(1)] TenantId, #[n(2)] String, #[n(3)] Day),
+    /// Makes, confirms or cancels a collection file of such an owner.
+    #[n(95, since = 7)]
+    Collection(#[n(1)] TenantId, #[n(2)] CollectionAction),
 }
 
 /// A command for one tenant. Numbers are IDs of its records. A command that creates a record replies with its ID.
@@ -189,6 +193,8 @@ pub enum TenantAction {
     AddPortRequirements(#[n(1)] u64, #[n(2)] Vec<PortRequirement>),
     #[n(230, since = 5)]
     Cutover(#[n(1)] CutoverAction),
+    #[n(236, since = 7)]
+    Debit(#[n(1)] Box<DebitAction>),
     #[n(250, since = 7)]
     GiveNotice(#[n(1)] Box<Notice>),
     #[n(251, since = 7)]
@@ -221,6 +227,7 @@ impl TenantAction {
             }
             TenantAction::SetPaymentSettings { .. } => "change the payment settings".to_owned(),
             TenantAction::RemoveCard(_) => "remove a card".to_owned(),
+            TenantAction::Debit(action) => action.audit_text(),
             TenantAction::SetStanding { standing: Standing::Active, .. } => "resume the service".to_owned(),
             TenantAction::SetStanding { standing: Standing::Restricted, .. } => {
                 "restrict the service".to_owned()
@@ -269,6 +276,7 @@ fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Outcome 
         }
         Action::SignUp(signup) => return sign_up(state, step, signup).map(Reply::Placed),
         Action::Ledger(tenant, action) => return action.apply(state, step, *tenant),
+        Action::Collection(owner, action) => return DebitBook::new(state, step).act(*owner, action),
         Action::Bank(owner, action) => action.apply(state, step, *owner)?,
         Action::SaveImportMap(owner, source, pairs) => {
             super::import_map::save(state, step, (*owner, source), pairs)?
@@ -346,6 +354,7 @@ fn act_for(
                 (*auto_top_up, *pays_manually, default_card),
             )?;
         }
+        TenantAction::Debit(action) => DebitBook::new(state, step).act_for(tenant, action)?,
         TenantAction::RemoveCard(id) => {
             state.commerce.remove_card(&state.common, &mut state.outbox, step, tenant, id)?
         }

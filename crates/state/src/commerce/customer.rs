@@ -70,7 +70,7 @@ pub struct Customer {
     pub cards: Vec<Card>,
     #[n(10)]
     pub auto_top_up: Option<AutoTopUp>,
-    /// Invoices are not collected from the saved card.
+    /// Invoices are not collected from the saved card, or by direct debit.
     #[n(11)]
     pub pays_manually: bool,
     /// After a failure, no automatic payment starts before this time. A new card or new settings clear it.
@@ -94,6 +94,9 @@ pub struct Customer {
     pub overdrawn_since: Option<ClusterTime>,
     #[n(230, since = 5)]
     pub cutover: Option<Cutover>,
+    /// Invoices are collected under it, and then not from a card.
+    #[n(236, since = 7)]
+    pub mandate: Option<Box<super::debit::Mandate>>,
 }
 
 /// A restriction, suspension or termination by staff.
@@ -143,6 +146,7 @@ static NEW_CUSTOMER: Customer = Customer {
     next_plan: None,
     overdrawn_since: None,
     cutover: None,
+    mandate: None,
 };
 
 impl Customer {

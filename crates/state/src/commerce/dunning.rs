@@ -8,8 +8,8 @@ use utoipa::ToSchema;
 use super::catalog::product::check_prices;
 use super::{Standing, Topic};
 use crate::apply::ApplyStep;
-use crate::billing::Billing;
 use crate::billing::money::Money;
+use crate::billing::{Billing, Receivable};
 use crate::bounds::{DAY_MS, PARTNERS_MAX};
 use crate::commerce::Commerce;
 use crate::config::{Common, Resource, ValidationError, check_name};
@@ -185,7 +185,12 @@ impl Commerce {
         }
         let now = common.clock.confirmed(now);
         let overdraft = self.customer(tenant).overdrawn_since.zip(billing.dunned_overdraft(common, tenant));
-        let unpaid = || billing.receivables_of(tenant).map(|(_, one)| (one.due, one.open)).chain(overdraft);
+        // A direct debit pauses the dunning of its invoice.
+        let is_dunned = |(number, one): &(&str, &Receivable)| {
+            one.due <= now && self.pending_debit(tenant, number).is_none()
+        };
+        let invoices = || billing.receivables_of(tenant).filter(is_dunned);
+        let unpaid = || invoices().map(|(_, one)| (one.due, one.open)).chain(overdraft);
         let overdue = || unpaid().filter(|(due, _)| *due <= now);
         let is_postponed = self.customer(tenant).postponed_until.is_some_and(|until| now < until);
         let oldest = overdue().map(|(due, _)| due).min().filter(|_| !is_postponed);

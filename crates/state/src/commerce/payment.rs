@@ -1,5 +1,5 @@
-//! Payments by card and bank transfer. A card payment is booked once, when its gateway says that it is paid. The state
-//! holds only the gateway's IDs, never card numbers.
+//! Payments by card, direct debit and bank transfer. A card payment is booked once, when its gateway says that it is
+//! paid. The state holds only the gateway's IDs, never card numbers.
 
 pub(super) mod automatic;
 pub(super) mod book;
@@ -14,6 +14,7 @@ use utoipa::ToSchema;
 
 use crate::billing::money::Money;
 use crate::commerce::Commerce;
+use crate::commerce::debit::{Debit, Mandate};
 use crate::ids::{ClusterTime, TenantId};
 
 /// The state of a payment or refund: `pending`, `succeeded`, `failed` or `cancelled`.
@@ -36,6 +37,8 @@ pub enum PaymentState {
 /// - `saved_card`: with a saved card, without the customer being present.
 /// - `card_setup`: no money; the gateway's page only saves a card.
 /// - `bank_transfer`: entered by staff, or imported from a bank statement.
+/// - `direct_debit`: collected from the customer's bank account under a mandate.
+/// - `mandate_setup`: no money; the customer only gives a mandate on the gateway's page.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PaymentMethod {
@@ -48,6 +51,22 @@ pub enum PaymentMethod {
     CardSetup,
     #[n(4)]
     BankTransfer,
+    #[n(10, since = 7)]
+    DirectDebit,
+    #[n(11, since = 7)]
+    MandateSetup,
+}
+
+impl PaymentMethod {
+    /// Whether the gateway's page only saves a card or a mandate.
+    pub fn is_setup(self) -> bool {
+        matches!(self, PaymentMethod::CardSetup | PaymentMethod::MandateSetup)
+    }
+
+    /// Whether money is collected while the customer is away.
+    pub fn is_off_session(self) -> bool {
+        matches!(self, PaymentMethod::SavedCard | PaymentMethod::DirectDebit)
+    }
 }
 
 /// A payment as it is requested. It never changes, so a repeated request to the gateway has the same parameters.
@@ -123,7 +142,7 @@ pub struct Payment {
     pub reported_refunds: Money,
     #[n(16)]
     pub disputes: Vec<Dispute>,
-    /// The card that this payment saved, so that a repeated report does not restore it after its removal.
+    /// The card or bank account that this payment saved, so that a repeated report does not restore it after its removal.
     #[n(17)]
     pub saved_card: String,
     /// The books that have the money. `None` until it has arrived, and before version 6.
@@ -141,6 +160,8 @@ pub struct Payment {
     /// The part of its chargebacks that was refunded too, so that the customer has it twice.
     #[n(22, since = 7)]
     pub returned_twice: Money,
+    #[n(27, since = 7)]
+    pub debit: Option<Box<Debit>>,
 }
 
 /// A refund of a payment.
@@ -250,9 +271,46 @@ pub struct GatewayReport {
     /// Has the job read the payment from the gateway, because an event does not say everything.
     #[n(12)]
     pub recheck: bool,
+    /// The mandate that was given. The state fills in its gateway and its date.
+    #[n(18, since = 7)]
+    pub mandate: Option<Box<Mandate>>,
 }
 
 impl Payment {
+    /// A new payment without a gateway.
+    pub(crate) fn pending(id: u64, request: NewPayment, currency: &str, created: ClusterTime) -> Payment {
+        Payment {
+            id,
+            request,
+            state: PaymentState::Pending,
+            currency: currency.to_owned(),
+            gateway: String::new(),
+            is_automatic: false,
+            created,
+            finished: None,
+            session: String::new(),
+            checkout_url: String::new(),
+            intent: String::new(),
+            failure: String::new(),
+            is_cancelling: false,
+            refunds: Vec::new(),
+            reported_refunds: Money(0),
+            disputes: Vec::new(),
+            saved_card: String::new(),
+            creditor: None,
+            booked_on: None,
+            statement_line: String::new(),
+            refunds_on_statement: Money(0),
+            returned_twice: Money(0),
+            debit: None,
+        }
+    }
+
+    /// Whether its money goes straight to the seller's bank account, so that staff send a refund themselves.
+    pub fn is_through_bank(&self) -> bool {
+        self.request.method == PaymentMethod::BankTransfer || self.collection().is_some()
+    }
+
     /// The sum that went back to the customer by refunds.
     pub fn refunded(&self) -> Money {
         let known =

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::OrderState;
+use super::debit::{DebitBook, Debits};
 use crate::apply::ApplyStep;
 use crate::commerce::order::fulfil::cancel_order;
 use crate::commerce::payment::automatic::start_due_payment;
@@ -24,6 +25,7 @@ impl State {
                 || self.commerce.customer(*tenant).dunning
                     != self.commerce.dunning_at(&self.common, &self.billing, *tenant, now)
                 || self.commerce.due_payment(&self.common, &self.billing, *tenant, now).is_some()
+                || Debits::of(self).is_review_due(&self.outbox, *tenant, now)
         };
         all.into_iter().filter(is_due).collect()
     }
@@ -39,6 +41,7 @@ impl State {
             // A pending order can always be cancelled.
             let _ = cancel_order(self, step, tenant, order, false);
         }
+        DebitBook::new(self, step).review(tenant);
         self.commerce.update_dunning(&self.common, &mut self.outbox, &self.billing, step, tenant);
         start_due_payment(self, step, tenant);
     }

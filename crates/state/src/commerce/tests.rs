@@ -2,6 +2,7 @@
 
 mod bank;
 mod cutover;
+mod debits;
 mod guards;
 mod inventory;
 mod invoices;

@@ -2,6 +2,7 @@
 
 use tandem_encoding::Record;
 
+use super::debit::Debit;
 use super::{DunningAction, PortState};
 use crate::apply::ApplyStep;
 use crate::commerce::Commerce;
@@ -26,7 +27,7 @@ pub enum Work {
     /// Starts, follows or refunds a payment.
     #[n(4)]
     Payment(#[n(1)] TenantId, #[n(2)] u64),
-    /// Removes a card at a gateway: the gateway's name, and its ID of the card.
+    /// Removes a card or a bank account at a gateway: the gateway's name, and its ID of the payment method.
     #[n(5)]
     DetachCard(#[n(1)] String, #[n(2)] String),
     /// Registers the handset with this MAC address at its redirect service if it is a device, and otherwise removes it.
@@ -111,6 +112,11 @@ pub enum Topic {
     /// Confirms the last day of service.
     #[n(92, since = 7)]
     Notice,
+    /// The advance notice of a direct debit.
+    #[n(97, since = 7)]
+    DebitNotice(#[n(1)] u64),
+    #[n(98, since = 7)]
+    DebitReturned(#[n(1)] u64),
 }
 
 impl Commerce {
@@ -178,6 +184,7 @@ pub(crate) fn finish_work(state: &mut State, work: &Work, version: u64) {
     outbox.remove_work(work.clone());
     match work {
         Work::Release(number) => numbers.forget_number(number),
+        Work::Mail(_, tenant, Topic::DebitNotice(id)) => Debit::start_notice_period(state, *tenant, *id),
         Work::Redirect(mac) => {
             let since =
                 common.index().claims.contains_key(&(Kind::Device, mac.clone())).then_some(common.time);

@@ -147,6 +147,41 @@ fn contracts() -> Vec<Proposal> {
     commands.into_iter().zip(980..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
 }
 
+/// A gateway and an issuer that collect by direct debit, a signed mandate, and a collection with nothing to collect.
+fn debits() -> Vec<Proposal> {
+    use serde_json::{from_value, json};
+    use tandem_state::TenantId;
+    use tandem_state::commerce::debit::*;
+    use tandem_state::commerce::{Action, TenantAction};
+    use tandem_state::config::{ConfigChange, Issuer, PaymentGateway, RateDeck, Tenant};
+    let gateway: PaymentGateway = from_value(json!({"name": "debit", "secret_key": "key", "currency": "EUR",
+        "direct_debit": {"schemes": ["sepa"], "notice_days": 5}}))
+    .unwrap();
+    let issuer: Issuer =
+        from_value(json!({"name": "gmbh", "address": ["GmbH"], "iban": "DE02120300000000202051",
+        "sepa": {"creditor_id": "DE98ZZZ09999999999"}}))
+        .unwrap();
+    let deck: RateDeck = from_value(json!({"name": "euro", "currency": "EUR"})).unwrap();
+    let tenant: Tenant = from_value(json!({"name": "debtor", "domain": "debtor.example", "currency": "EUR",
+        "account": {"rate_deck": "euro", "invoices": {"issuer": "gmbh", "address": ["Debtor"]}}}))
+    .unwrap();
+    let changes = vec![
+        ConfigChange::put("", gateway),
+        ConfigChange::put("", issuer),
+        ConfigChange::put("", deck),
+        ConfigChange::tenant(tenant),
+    ];
+    let account = BankDetails { iban: "DE89370400440532013000".into(), ..BankDetails::default() };
+    let signed =
+        SignedMandate { reference: "D-1".into(), holder: "Debtor".into(), account, ..Default::default() };
+    let commands = [
+        Command::Configure { changes },
+        Action::Tenant(TenantId(3), TenantAction::Debit(Box::new(DebitAction::EnterMandate(signed)))).into(),
+        Action::Collection(TenantId::PROVIDER, CollectionAction::Create(CollectionRequest::default())).into(),
+    ];
+    commands.into_iter().zip(990..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
+}
+
 fn commands() -> Vec<Command> {
     let test = |action| IntegrationAction::TrunkTest("carrier".into(), Box::new(action)).into();
     let order = TestOrder { did: "+442079460199".into(), ..TestOrder::default() };
@@ -162,6 +197,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         at(2_950, phones()),
         at(2_970, bank()),
         at(2_980, contracts()),
+        at(2_990, debits()),
     ]);
     [genesis(), at(2_000, raise())].into_iter().chain(own).collect()
 }

@@ -1,6 +1,6 @@
 //! Cancels the order and the payments of a sign-up that was never paid, so that its tenant can be deleted.
 
-use tandem_state::commerce::{Action, OrderState, Payment, PaymentMethod, PaymentState, TenantAction};
+use tandem_state::commerce::{Action, OrderState, Payment, PaymentState, TenantAction};
 
 use crate::api::Api;
 use crate::change::execute;
@@ -18,8 +18,7 @@ pub(crate) async fn cancel_unpaid(api: &Api, session: &Session, name: &str) -> R
     {
         return Ok(());
     }
-    let is_open =
-        |one: &&Payment| one.state == PaymentState::Pending && one.request.method != PaymentMethod::SavedCard;
+    let is_open = |one: &&Payment| one.state == PaymentState::Pending && !one.request.method.is_off_session();
     let payments: Vec<u64> = view.commerce.payments_of(tenant).filter(is_open).map(|one| one.id).collect();
     let actions: Vec<TenantAction> = view
         .commerce

@@ -26,7 +26,8 @@ const LISTED_BY_SUPPORT: &str = "prompt-sets T/objects";
 const READ_BY_BILLING: &str = "bank-accounts bank-balances bank-transfers closed-periods dunning-policies \
     exchange-rates issuers journal payments rate-decks rate-decks/*/rates rate-decks/*/versions reports/balances \
     reports/inventory reports/receivables reports/sales reports/tax T/billing-details T/invoice-preview T/invoice-preview/pdf \
-    T/invoices/*/ubl T/payment-settings T/payments T/prices T/invoices/*/reissue T/statement T/statement/pdf tax-rules";
+    T/invoices/*/ubl T/payment-settings T/payments T/prices mandates debit-collections debit-collection-preview \
+    T/invoices/*/reissue T/statement T/statement/pdf tax-rules";
 
 /// [`super::check_change`] limits the fields.
 const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blocklist T/changes/*/undo \
@@ -40,7 +41,13 @@ const WRITTEN_BY_BILLING: &str = "bank-statements bank-transfers/*/assign bank-t
     closed-periods exchange-rates/* invoices/*/acknowledge-fault plans/* rate-decks/* rate-decks/*/versions \
     T/bank-transfers T/billing-details T/charges T/invoices T/invoices/*/credit-note-preview \
     T/invoices/*/credit-notes T/ledger T/payments/*/refunds T/prices/* T/quote T/rerate \
-    T/standing/postpone-dunning T/write-offs T/invoices/*/reissue tax-rules/*";
+    T/standing/postpone-dunning T/write-offs T/mandate T/payments/*/return T/payments/*/undo-return \
+    debit-collections debit-collections/*/cancel debit-collections/*/confirm T/invoices/*/reissue tax-rules/*";
+
+/// A collection file has the customers' IBANs, so a viewer does not get it.
+const DOWNLOADED_BY_BILLING: &str = "debit-collections/*/file";
+
+const DELETED_BY_BILLING: &str = "T/mandate";
 
 /// The limited roles that may use a route.
 #[derive(Debug, Clone, Copy)]
@@ -59,10 +66,13 @@ impl Grant {
         let parent = path.strip_suffix("/*").filter(|list| !list.ends_with('*'));
         let has = |list: &str| list.split(' ').any(|word| word == path);
         let reads = |list: &str| list.split(' ').any(|word| word == path || Some(word) == parent);
+        if has(DOWNLOADED_BY_BILLING) {
+            return Grant { support: false, billing: true, is_read: false };
+        }
         let (support, billing) = match *method {
             Method::GET if reads(READ_BY_ALL) => (true, true),
             Method::GET => (reads(READ_BY_SUPPORT) || has(LISTED_BY_SUPPORT), reads(READ_BY_BILLING)),
-            Method::DELETE => (has(DELETED_BY_SUPPORT), false),
+            Method::DELETE => (has(DELETED_BY_SUPPORT), has(DELETED_BY_BILLING)),
             _ => (has(WRITTEN_BY_SUPPORT), has(WRITTEN_BY_BILLING)),
         };
         Grant { support, billing, is_read: method == Method::GET }

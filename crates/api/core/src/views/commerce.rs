@@ -2,6 +2,7 @@
 
 pub mod bank;
 pub mod catalog;
+pub mod debit;
 pub mod order;
 pub mod payment;
 pub mod signup;

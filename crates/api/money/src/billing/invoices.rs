@@ -226,7 +226,7 @@ fn pdf_response(pdf: Vec<u8>) -> Response {
     ([(header::CONTENT_TYPE, "application/pdf")], pdf).into_response()
 }
 
-fn download(name: &str, media_type: &str, body: Body) -> Response {
+pub(crate) fn download(name: &str, media_type: &str, body: Body) -> Response {
     let disposition = format!("attachment; filename=\"{name}\"");
     ([(header::CONTENT_TYPE, media_type.to_owned()), (header::CONTENT_DISPOSITION, disposition)], body)
         .into_response()

@@ -4,6 +4,8 @@
 
 mod balances;
 mod bank;
+mod collections;
+mod mandates;
 mod sealed;
 mod settings;
 mod staff;
@@ -41,6 +43,8 @@ pub(super) fn add_to(table: &mut RouteTable) {
     statements::add_to(table);
     bank::add_to(table);
     balances::add_to(table);
+    collections::add_to(table);
+    mandates::add_to(table);
     settings::add_to(table);
     staff::add_to(table);
     webhook::add_to(table);
@@ -48,7 +52,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 
 /// List a tenant's payments
 ///
-/// Returns card payments and bank transfers, newest first.
+/// Returns card payments, direct debits and bank transfers, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/payments", tag = "money",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<PaymentView>)))]
 pub(crate) async fn list(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
@@ -165,7 +169,8 @@ async fn start(
 /// Cancel a payment
 ///
 /// Closes the payment page. The response waits up to 10 seconds for the gateway. If the customer has paid in the
-/// meantime, the payment succeeds all the same.
+/// meantime, the payment succeeds all the same. A direct debit can be cancelled until it is submitted, and its invoice
+/// is then not collected again.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/payments/{id}/cancel", tag = "money",
     params(("tenant" = String, Path),
         ("id" = String, Path, description = "The payment's ID.", example = "1768469400000")),

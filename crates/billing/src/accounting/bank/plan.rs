@@ -13,7 +13,7 @@ use tandem_state::{State, TenantId};
 
 use super::payers::words;
 use super::reversals::Reversals;
-use super::{Accounts, Debits, Entered, Matcher, Unmatched, UnmatchedReason, is_same_payer};
+use super::{Accounts, Collections, Debits, Entered, Matcher, Unmatched, UnmatchedReason, is_same_payer};
 use crate::accounting::invoice_numbers::plain;
 
 /// The first word of the payer of Stripe's payouts.
@@ -53,6 +53,7 @@ struct Planner<'a, 'b> {
     matcher: Matcher<'a>,
     /// `None` while the state machine has no books for banks.
     entered: Option<Entered<'a>>,
+    collections: Collections<'a>,
     plan: Plan<'a>,
 }
 
@@ -61,12 +62,16 @@ impl<'a> Plan<'a> {
         state: &'a State,
         (owner, accounts): (TenantId, &Accounts),
         credits: Vec<BankCredit>,
-        debits: Debits,
+        mut debits: Debits,
     ) -> Plan<'a> {
         let entered = (!predates_bank_books(state)).then(|| Entered::of(state, owner, None));
         let (matcher, plan) = (Matcher::new(state, owner), Plan::default());
-        let mut planner = Planner { state, owner, accounts, matcher, entered, plan };
+        let collections = Collections::of(state, owner);
+        let mut planner = Planner { state, owner, accounts, matcher, entered, collections, plan };
         let lines = Vec::from_iter(debits.reversals.iter().chain(&debits.others).cloned());
+        for lines in [&mut debits.reversals, &mut debits.others] {
+            lines.retain(|line| !planner.collections.concerns(line));
+        }
         // Staff must look at a debit that may undo a customer's payment.
         let (mut doubtful, mut reversals) = (debits.reversals.clone(), Reversals::of(debits));
         let count = credits.len();
@@ -128,8 +133,10 @@ impl<'a> Planner<'a, '_> {
 
     fn add_credit(&mut self, Fresh { number, credit, rivals }: Fresh<'a>, is_reversed: bool) {
         let state = self.state;
-        let entered = self.entered.as_mut().filter(|_| !is_reversed && rivals.is_empty());
-        let mut purpose = entered.and_then(|entered| entered.take(false, &credit));
+        let is_new = !is_reversed && rivals.is_empty();
+        let collected = is_new.then(|| self.collections.take_named_credit(&credit)).flatten();
+        let entered = self.entered.as_mut().filter(|_| is_new);
+        let mut purpose = collected.or_else(|| entered?.take(false, &credit));
         let hold = |reason, parts: &[TransferPart]| {
             let invoice =
                 parts.first().and_then(|part| state.find::<Invoice>(TenantId::PROVIDER, &part.invoice));
@@ -143,10 +150,18 @@ impl<'a> Planner<'a, '_> {
             _ if purpose.is_some() => (Vec::new(), None),
             found if is_reversed => hold(UnmatchedReason::Reversed, &found.unwrap_or_default()),
             Ok(parts) if parts.iter().any(has_paid) => hold(UnmatchedReason::PossibleDuplicate, &parts),
+            // It names a debit that another line has credited, or whose file was cancelled.
+            Ok(parts) if self.collections.concerns(&credit) => {
+                hold(UnmatchedReason::PossibleDuplicate, &parts)
+            }
             Ok(parts) => (parts, None),
             Err(unmatched) => {
                 let may_be_payout = unmatched.reason == UnmatchedReason::NoInvoice && rivals.is_empty();
                 purpose = self.payout(&credit).filter(|_| may_be_payout);
+                // A batch's text has its number of debits, which can look like an invoice's.
+                if purpose.is_none() && rivals.is_empty() {
+                    purpose = self.collections.take_sum(&credit);
+                }
                 (Vec::new(), Some(unmatched).filter(|_| purpose.is_none()))
             }
         };
@@ -165,6 +180,8 @@ impl<'a> Planner<'a, '_> {
     /// Most debits are the seller's own business, and need no staff.
     fn add_debit(&mut self, Fresh { number, credit, .. }: Fresh<'a>, is_doubtful: bool) {
         let mut purpose = self.entered.as_mut().and_then(|entered| entered.take(true, &credit));
+        purpose = purpose.or_else(|| self.collections.take_return(&credit));
+        let is_doubtful = is_doubtful || self.collections.may_be_return(&credit);
         let may_be_refund =
             self.entered.as_ref().is_some_and(|entered| entered.like(true, &credit).next().is_some());
         if purpose.is_none() && !is_doubtful && !may_be_refund {

@@ -12,6 +12,7 @@ use crate::apply::ApplyStep;
 use crate::billing::Day;
 use crate::billing::money::Money;
 use crate::bounds::{excerpt, invalid};
+use crate::commerce::debit::{DebitBook, DebitScheme};
 use crate::commerce::payment::undo::cancel_transfer;
 use crate::commerce::{Payment, PaymentMethod};
 use crate::config::PaymentGateway;
@@ -39,6 +40,15 @@ pub enum Purpose {
     /// Two files describe one line differently.
     #[n(6)]
     Duplicate,
+    /// The credit of a collection file.
+    #[n(12, since = 7)]
+    Collection(#[n(1)] u64),
+    /// The credit of one of its debits, for a bank that books each.
+    #[n(14, since = 7)]
+    Debit(#[n(1)] TenantId, #[n(2)] u64),
+    /// The return of a tenant's direct debit, and the fee that the banks have added.
+    #[n(13, since = 7)]
+    Return(#[n(1)] TenantId, #[n(2)] u64, #[n(3)] Money),
 }
 
 /// A line while a command changes it.
@@ -116,14 +126,18 @@ impl Line {
     fn post_purpose(&self, state: &mut State, step: &mut ApplyStep<'_>, purpose: &Purpose, is_undone: bool) {
         let directed = |amount: Money| if is_undone { amount.negated() } else { amount };
         let to = match purpose {
-            Purpose::Payment(..) | Purpose::Entered => Place::Payments,
+            Purpose::Payment(..)
+            | Purpose::Entered
+            | Purpose::Collection(_)
+            | Purpose::Debit(..)
+            | Purpose::Return(..) => Place::Payments,
             Purpose::Payout(gateway, _) => Place::Gateway(gateway.clone()),
             Purpose::Fee => Place::Fees,
             Purpose::Other => Place::Other,
             Purpose::Duplicate => Place::Bank,
         };
         self.post(state, step, to.clone(), directed(self.amount()));
-        if let Purpose::Payout(_, fee) = purpose {
+        if let Purpose::Payout(_, fee) | Purpose::Return(.., fee) = purpose {
             self.posting.post(
                 state,
                 step,
@@ -158,6 +172,16 @@ impl Line {
         match purpose {
             Purpose::Payment(tenant, id) => self.link(state, (*tenant, *id))?,
             Purpose::Payout(gateway, fee) => self.check_payout(state, gateway, *fee)?,
+            Purpose::Collection(_) | Purpose::Debit(..) => {
+                let amount = self.check_direction(false, Money(0))?;
+                let line = (self.key.0, &*id_of(&self.key), self.day());
+                DebitBook::new(state, step).credit(line, purpose, amount)?;
+            }
+            Purpose::Return(tenant, id, fee) => {
+                let amount = self.check_direction(true, *fee)?;
+                let line = (self.key.0, &*id_of(&self.key), self.day());
+                DebitBook::new(state, step).return_by_line(line, (*tenant, *id), amount)?;
+            }
             Purpose::Entered | Purpose::Fee | Purpose::Other | Purpose::Duplicate => {}
         }
         self.post_purpose(state, step, purpose, false);
@@ -187,6 +211,20 @@ impl Line {
         Ok(())
     }
 
+    /// The amount of a line about direct debits, without its fee.
+    fn check_direction(&self, is_return: bool, fee: Money) -> Result<Money, Refusal> {
+        let credit = &self.transfer.credit;
+        if is_outgoing(&self.key) != is_return
+            || credit.currency != DebitScheme::Sepa.currency()
+            || fee < Money(0)
+        {
+            let why =
+                reason!(Mismatch, "a collection is an incoming line in EUR, and a return an outgoing one");
+            return Err(Refusal::Conflict(why));
+        }
+        Ok(credit.amount.minus(fee))
+    }
+
     fn check_payout(&self, state: &State, gateway: &str, fee: Money) -> Result<(), Refusal> {
         let seller = state.tenant(self.key.0).map_or("", |tenant| tenant.name.as_str());
         if state.find::<PaymentGateway>(TenantId::PROVIDER, gateway).is_none_or(|one| one.reseller != seller)
@@ -210,6 +248,14 @@ impl Line {
                     true => payment.refunds_on_statement = payment.refunds_on_statement.minus(amount),
                     false => payment.statement_line.clear(),
                 });
+            }
+            let mut debits = DebitBook::new(state, step);
+            match purpose {
+                Purpose::Collection(_) | Purpose::Debit(..) => {
+                    debits.uncredit((self.key.0, &id_of(&self.key)), &purpose)?
+                }
+                Purpose::Return(tenant, id, _) => debits.forget_return_line((tenant, id), self.day())?,
+                _ => {}
             }
             self.post_purpose(state, step, &purpose, true);
         }
@@ -265,7 +311,8 @@ impl Payment {
 
     /// The refunds of a bank transfer that no statement has shown yet.
     pub fn refunds_without_line(&self) -> Money {
-        if self.is_received_transfer() { self.refunded().minus(self.refunds_on_statement) } else { Money(0) }
+        let is_received = self.is_through_bank() && self.state == crate::commerce::PaymentState::Succeeded;
+        if is_received { self.refunded().minus(self.refunds_on_statement) } else { Money(0) }
     }
 
     fn is_received_transfer(&self) -> bool {

@@ -6,6 +6,7 @@ use crate::apply::ApplyStep;
 use crate::billing::Billing;
 use crate::bounds::{DAY_MS, PAYMENTS_PER_DAY_MAX};
 use crate::commerce::Commerce;
+use crate::commerce::debit::Debits;
 use crate::config::Common;
 use crate::tables::State;
 
@@ -37,7 +38,8 @@ impl Commerce {
         let balance = billing.accounts().get(&tenant)?.balance;
         let top_up = customer.auto_top_up.filter(|settings| balance < settings.below);
         let mut unpaid = billing.receivables_of(tenant).filter(|(_, one)| one.attempts < COLLECTIONS_MAX);
-        let unpaid = unpaid.next().filter(|_| !customer.pays_manually);
+        let has_mandate = || Debits::new(common, billing, self).usable_mandate(tenant).is_some();
+        let unpaid = unpaid.next().filter(|_| !customer.pays_manually && !has_mandate());
         if top_up.is_none() && unpaid.is_none() {
             return None;
         }

@@ -10,6 +10,7 @@ use crate::apply::ApplyStep;
 use crate::billing::ledger::Receipt;
 use crate::billing::{Day, EntryKind, NewEntry};
 use crate::bounds::{ACTION_MAX, DAY_MS, URL_MAX, check_len, truncate};
+use crate::commerce::debit::DebitBook;
 use crate::commerce::order::fulfil::resume_orders;
 use crate::commerce::{Commerce, CommerceEvent, Topic, Work, legacy};
 use crate::config::Common;
@@ -223,8 +224,13 @@ pub(crate) fn report_payment(
     if state.commerce.customer(tenant).gateway == payment.gateway {
         state.commerce.remember_card(&state.common, &mut state.outbox, step, tenant, &mut payment, report)?;
     }
-    let has_failed = payment.state == PaymentState::Failed && former.state == PaymentState::Pending;
-    let is_disputed = payment.disputed() > former.disputed();
+    if let Some(mandate) = &report.mandate {
+        DebitBook::new(state, step).accept_mandate(tenant, &mut payment, mandate)?;
+    }
+    let is_debit = payment.debit.is_some();
+    let has_failed =
+        !is_debit && payment.state == PaymentState::Failed && former.state == PaymentState::Pending;
+    let is_disputed = !is_debit && payment.disputed() > former.disputed();
     if is_disputed || (has_failed && payment.is_automatic) {
         // After a chargeback or a final decline, only the customer can switch charging on again.
         let is_final = report.needs_customer || state.commerce.exhausts_card(&state.common, tenant, &payment);
@@ -241,16 +247,19 @@ pub(crate) fn report_payment(
         state.commerce.queue_work(&state.common, &mut state.outbox, Work::Payment(tenant, id));
     }
     store_payment(state, step, tenant, payment);
+    if is_debit {
+        DebitBook::new(state, step).follow_report(tenant, &former, report.needs_customer);
+    }
     Ok(())
 }
 
 /// Stores a payment, and books the change in its effect on the balance.
-pub(super) fn store_payment(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId, payment: Payment) {
+pub(crate) fn store_payment(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId, payment: Payment) {
     store_dated_payment(state, step, tenant, payment, None);
 }
 
 /// Like [`store_payment`]. A reversal or its undoing counts on the day `corrected`, if there is one.
-pub(super) fn store_dated_payment(
+pub(crate) fn store_dated_payment(
     state: &mut State,
     step: &mut ApplyStep<'_>,
     tenant: TenantId,
@@ -277,6 +286,7 @@ pub(super) fn store_dated_payment(
     if is_changed && stage == PaymentState::Succeeded && amount > Money(0) {
         let reason = match payment.request.method {
             PaymentMethod::BankTransfer => format!("bank transfer {id} {}", payment.request.reference),
+            PaymentMethod::DirectDebit => format!("direct debit {id}"),
             _ => format!("card payment {id}"),
         };
         let entry = NewEntry::of(EntryKind::TopUp, amount, reason.trim_end().to_owned());
@@ -321,8 +331,12 @@ fn book_reversal(
     if change.is_zero() {
         return;
     }
-    let is_cancelled = payment.state == PaymentState::Cancelled;
-    let cause = if payment.disputes.is_empty() { "refund" } else { "dispute" };
+    // A debit whose receipt was a mistake is pending again.
+    let is_cancelled = matches!(payment.state, PaymentState::Cancelled | PaymentState::Pending);
+    let is_return = payment.is_returned()
+        || (payment.debit.is_some() && !payment.disputes.is_empty() && change > Money(0));
+    let cause = if payment.disputes.is_empty() || payment.debit.is_some() { "refund" } else { "dispute" };
+    let cause = if is_return { "return" } else { cause };
     let cause = if is_cancelled { "cancellation" } else { cause };
     let reason =
         format!("{cause} of payment {}{}", payment.id, if change > Money(0) { " undone" } else { "" });
@@ -333,7 +347,7 @@ fn book_reversal(
     if change > Money(0) {
         state.use_dated_credit(step, tenant, (&payment.request.invoice, change, date));
     } else {
-        let named = if is_cancelled { payment.request.invoice.as_str() } else { "" };
+        let named = if is_cancelled || is_return { payment.request.invoice.as_str() } else { "" };
         let rest = state.billing.reopen_invoice(&state.common, tenant, named, change.negated());
         state.billing.reopen_invoices(&state.common, tenant, rest);
         state.billing.follow_receivables(&state.common, step, tenant, date);

@@ -10,6 +10,7 @@ use crate::billing::money::Money;
 use crate::billing::rate_deck::check_currency;
 use crate::bounds::{PARTNERS_MAX, invalid};
 use crate::commerce::catalog::product::check_prices;
+use crate::commerce::debit::GatewayDebits;
 use crate::commerce::legacy;
 use crate::config::credentials::{check_secret, check_url, keep_secret};
 use crate::config::{Common, Resource, ResourceEnv, Secret, ValidationError, check_name};
@@ -89,6 +90,12 @@ pub struct PaymentGateway {
     #[serde(skip_serializing_if = "Money::is_zero")]
     #[schema(value_type = String)]
     pub minimum: Money,
+    /// Direct debit. The schemes under which customers can give a mandate. If omitted, the gateway keeps the setting;
+    /// an empty object removes it.
+    #[n(14, since = 7)]
+    #[field(kept)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub direct_debit: Option<GatewayDebits>,
 }
 
 impl Resource for PaymentGateway {
@@ -116,6 +123,7 @@ impl Resource for PaymentGateway {
         if !self.currency.is_empty() {
             check_currency(&self.currency)?;
         }
+        self.direct_debit.as_ref().map_or(Ok(()), GatewayDebits::check)?;
         check_prices(&[("minimum", self.minimum)])
     }
 

@@ -11,6 +11,7 @@ use crate::bounds::{
     ACTION_MAX, DAY_MS, PAYMENTS_PER_DAY_MAX, URL_MAX, check_len, check_non_blank_len, excerpt, invalid,
 };
 use crate::commerce::bank::check_date;
+use crate::commerce::debit::{DebitBook, Debits};
 use crate::commerce::{Commerce, Work, legacy, make_room};
 use crate::config::Common;
 use crate::outbox::Outbox;
@@ -38,7 +39,7 @@ pub(crate) fn check_amount(field: &str, amount: Money, currency: &str) -> Result
 }
 
 impl Commerce {
-    pub(super) fn known_payment(&self, tenant: TenantId, id: u64) -> Result<Payment, Refusal> {
+    pub(crate) fn known_payment(&self, tenant: TenantId, id: u64) -> Result<Payment, Refusal> {
         self.payment(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("payment {id}")))
     }
 
@@ -67,8 +68,11 @@ impl Commerce {
         check_len("return_url", &request.return_url, URL_MAX)?;
         check_len("reference", &request.reference, ACTION_MAX / 2)?;
         match request.method {
-            PaymentMethod::CardSetup if request.amount.is_zero() => {}
-            PaymentMethod::CardSetup => {
+            PaymentMethod::DirectDebit => {
+                return Err(invalid("method", reason!(NotApplicable, "only Tandem starts a direct debit")));
+            }
+            method if method.is_setup() && request.amount.is_zero() => {}
+            method if method.is_setup() => {
                 return Err(invalid("amount", reason!(NotApplicable, "does not apply to saving a card")));
             }
             _ => check_amount("amount", request.amount, currency)?,
@@ -103,7 +107,7 @@ impl Commerce {
             ))
         };
         let gateway = common.gateway_for(tenant).ok_or_else(none)?.clone();
-        if request.method != PaymentMethod::CardSetup {
+        if !request.method.is_setup() {
             gateway.check_amount(common, "amount", request.amount, &common.known_tenant(tenant)?.currency)?;
         }
         let today = self.payments_of(tenant).rev().take_while(|one| step.now.since_ms(one.created) < DAY_MS);
@@ -121,6 +125,12 @@ impl Commerce {
             return Err(Refusal::Conflict(reason!(
                 WrongState as card_being_charged,
                 "a saved card is being charged for this invoice"
+            )));
+        }
+        if self.pending_debit(tenant, &request.invoice).is_some_and(|debit| !debit.is_scheduled()) {
+            return Err(Refusal::Conflict(reason!(
+                WrongState as being_debited,
+                "a direct debit is collecting this invoice"
             )));
         }
         if self.customer(tenant).gateway != gateway.name {
@@ -147,7 +157,7 @@ impl Commerce {
     }
 
     /// A paid one stays until it is sealed, because a refund or a dispute may follow. Today's count for the daily limit.
-    fn remove_old_payments(&mut self, common: &Common, outbox: &Outbox, tenant: TenantId) {
+    pub(crate) fn remove_old_payments(&mut self, common: &Common, outbox: &Outbox, tenant: TenantId) {
         let is_void = |old: &Payment| {
             let is_unpaid = matches!(old.state, PaymentState::Failed | PaymentState::Cancelled);
             (is_unpaid || old.request.amount.is_zero()) && common.time.since_ms(old.created) >= DAY_MS
@@ -238,6 +248,12 @@ pub(super) fn create_payment(
 ) -> Result<u64, Refusal> {
     let currency = state.known_tenant(tenant)?.currency.clone();
     state.commerce.check_payment(&state.common, &state.billing, tenant, &request, &currency)?;
+    if request.method == PaymentMethod::MandateSetup && Debits::of(state).gateway(tenant).is_none() {
+        return Err(Refusal::Conflict(reason!(
+            Unavailable as ask_provider,
+            "direct debit is not set up for this account; ask your provider"
+        )));
+    }
     let is_transfer = request.method == PaymentMethod::BankTransfer;
     let gateway = if is_transfer {
         String::new()
@@ -246,31 +262,7 @@ pub(super) fn create_payment(
     };
     state.commerce.remove_old_payments(&state.common, &state.outbox, tenant);
     let id = state.commerce.next_commerce_id(&state.common);
-    let [session, checkout_url, intent, failure, saved_card] = Default::default();
-    let payment = Payment {
-        id,
-        request,
-        state: PaymentState::Pending,
-        currency,
-        gateway,
-        is_automatic,
-        created: step.now,
-        finished: None,
-        session,
-        checkout_url,
-        intent,
-        failure,
-        is_cancelling: false,
-        refunds: Vec::new(),
-        reported_refunds: Money(0),
-        disputes: Vec::new(),
-        saved_card,
-        creditor: None,
-        booked_on: None,
-        statement_line: String::new(),
-        refunds_on_statement: Money(0),
-        returned_twice: Money(0),
-    };
+    let payment = Payment { gateway, is_automatic, ..Payment::pending(id, request, &currency, step.now) };
     if is_transfer {
         store_payment(state, step, tenant, Payment { state: PaymentState::Succeeded, ..payment });
     } else {
@@ -288,7 +280,7 @@ fn comparable_reference(common: &Common, reference: &str) -> String {
     reference.split_whitespace().collect::<String>().to_lowercase()
 }
 
-/// Has the gateway close a payment page that is still open.
+/// Has the gateway close a payment page that is still open, or withdraws a debit that is only announced.
 pub(crate) fn cancel_payment(
     state: &mut State,
     step: &mut ApplyStep<'_>,
@@ -297,7 +289,11 @@ pub(crate) fn cancel_payment(
 ) -> Result<(), Refusal> {
     let payment = state.commerce.known_payment(tenant, id)?;
     match payment.state {
-        PaymentState::Pending if payment.request.method != PaymentMethod::SavedCard => {
+        _ if payment.is_scheduled() => {
+            DebitBook::new(state, step).withdraw(tenant, payment);
+            Ok(())
+        }
+        PaymentState::Pending if !payment.request.method.is_off_session() => {
             store_payment(state, step, tenant, Payment { is_cancelling: true, ..payment });
             state.commerce.queue_work(&state.common, &mut state.outbox, Work::Payment(tenant, id));
             Ok(())
@@ -319,7 +315,7 @@ pub(crate) fn refund_payment(
 ) -> Result<u64, Refusal> {
     let mut payment = state.commerce.known_payment(tenant, id)?;
     check_amount("amount", amount, &payment.currency)?;
-    if payment.request.method != PaymentMethod::BankTransfer {
+    if !payment.is_through_bank() {
         check_step(&state.common, "amount", amount, &payment.currency)?;
     }
     check_non_blank_len("reason", reason, ACTION_MAX)?;
@@ -330,9 +326,9 @@ pub(crate) fn refund_payment(
         ));
     }
     let refund = state.commerce.next_commerce_id(&state.common);
-    let (reference, stage) = match payment.request.method {
-        PaymentMethod::BankTransfer => (refund.to_string(), PaymentState::Succeeded),
-        _ => (String::new(), PaymentState::Pending),
+    let (reference, stage) = match payment.is_through_bank() {
+        true => (refund.to_string(), PaymentState::Succeeded),
+        false => (String::new(), PaymentState::Pending),
     };
     payment.refunds.push(Refund { id: refund, reference, amount, state: stage, reason: reason.to_owned() });
     if payment.awaits_gateway() {

@@ -9,6 +9,7 @@ use crate::apply::ApplyStep;
 use crate::billing::Day;
 use crate::billing::money::Money;
 use crate::commerce::Topic;
+use crate::commerce::debit::DebitBook;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -22,8 +23,15 @@ pub(crate) fn cancel_transfer(
 ) -> Result<(), Refusal> {
     state.moves.refusal_for(state.known_tenant(tenant)?).map_or(Ok(()), Err)?;
     let mut payment = state.commerce.known_payment(tenant, id)?;
+    if payment.collection().is_some() {
+        return DebitBook::new(state, step).unconfirm((tenant, id));
+    }
     let why = if payment.request.method != PaymentMethod::BankTransfer {
-        reason!(WrongState, "a card payment can only be refunded")
+        reason!(
+            WrongState,
+            "a payment through a gateway can only be refunded",
+            was = "a card payment can only be refunded"
+        )
     } else if payment.state != PaymentState::Succeeded {
         reason!(WrongState, "payment {id} is cancelled already")
     } else if !payment.refunded().is_zero() {
@@ -48,7 +56,7 @@ pub(crate) fn cancel_transfer(
     Err(Refusal::Conflict(why))
 }
 
-/// Cancels a bank transfer's refund of this amount.
+/// Cancels a bank transfer's refund of this amount, or a debit's return that staff have entered.
 pub(crate) fn cancel_refund(
     state: &mut State,
     step: &mut ApplyStep<'_>,
@@ -56,6 +64,11 @@ pub(crate) fn cancel_refund(
     (date, amount): (Option<Day>, Money),
 ) -> Result<(), Refusal> {
     let mut payment = state.commerce.known_payment(tenant, id)?;
+    let is_refund =
+        payment.refunds.iter().any(|one| one.state == PaymentState::Succeeded && one.amount == amount);
+    if payment.collection().is_some() && payment.is_returned() && !is_refund {
+        return DebitBook::new(state, step).undo_entered_return((tenant, id));
+    }
     let is_free = payment.refunds_without_line() >= amount;
     let mut refunds = payment.refunds.iter_mut();
     let refund = refunds.rfind(|one| is_free && one.state == PaymentState::Succeeded && one.amount == amount);

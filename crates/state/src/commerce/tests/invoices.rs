@@ -8,12 +8,12 @@ fn fees(shop: &Shop, tenant: TenantId) -> Vec<String> {
     month.fees.iter().map(|fee| format!("{} {}", fee.item.name, month.cost_of_fee(fee))).collect()
 }
 
-fn open_amounts(shop: &Shop) -> Vec<String> {
+pub(super) fn open_amounts(shop: &Shop) -> Vec<String> {
     shop.state.billing.receivables_of(ACME).map(|(_, one)| one.open.to_string()).collect()
 }
 
 /// An account with 10.00 of credit has had a month of fees of 15.00.
-fn in_debt() -> (Shop, String) {
+pub(super) fn in_debt() -> (Shop, String) {
     let mut shop = Shop::open();
     shop.order(ACME, &[product("ivr"), OrderLine { plan: "office".into(), ..OrderLine::default() }]).unwrap();
     shop.end_month();

@@ -1,10 +1,14 @@
 //! The alerts of a tenant's account.
 
 use super::{Alert, AlertKind};
+use crate::billing::Day;
 use crate::commerce::{DunningAction, PortState, recipients};
 use crate::config::{AccountSettings, Tenant};
 use crate::ids::TenantId;
 use crate::{Account, State};
+
+/// A direct debit has its result within this many days.
+const DEBIT_DAYS: i64 = 21;
 
 pub(super) fn of_account(state: &State, id: TenantId, account: &Account) -> Vec<Alert> {
     let Some(tenant) = state.tenant(id) else { return Vec::new() };
@@ -34,17 +38,23 @@ fn fraud_blocks(tenant: &Tenant, account: &Account) -> impl Iterator<Item = Aler
     })
 }
 
-/// The tenant's oldest overdue invoice.
+/// The tenant's oldest overdue invoice, unless a direct debit is collecting it in the usual time.
 fn overdue_invoice(state: &State, id: TenantId, tenant: &Tenant) -> Option<Alert> {
     let (name, currency) = (tenant.label(), &tenant.currency);
-    let (number, unpaid) = state.billing.receivables_of(id).find(|(_, unpaid)| unpaid.due < state.time)?;
+    let debited_on =
+        |number: &str| Some(state.commerce.pending_debit(id, number)?.debit.as_ref()?.collect_on);
+    let is_late = |day: Day| day.plus(DEBIT_DAYS) < Day::in_utc(state.time);
+    let mut overdue = state.billing.receivables_of(id).filter(|(_, unpaid)| unpaid.due < state.time);
+    let (number, unpaid) = overdue.find(|(number, _)| debited_on(number).is_none_or(is_late))?;
     let effect = match state.commerce.customer(id).dunning.action {
         None | Some(DunningAction::Remind) => "",
         Some(DunningAction::Restrict) => " Outbound calls are refused until it is paid.",
         Some(DunningAction::Suspend) => " Calls are refused until it is paid.",
     };
     let open = unpaid.open.in_currency(currency);
-    let message = format!("Invoice {number} of {name} is overdue with {open} {currency}.{effect}");
+    let debit = debited_on(number).map(|day| format!(" Its direct debit of {day} is still pending."));
+    let debit = debit.unwrap_or_default();
+    let message = format!("Invoice {number} of {name} is overdue with {open} {currency}.{debit}{effect}");
     Some(
         Alert::warning(AlertKind::InvoiceOverdue, number, message)
             .critical_if(!effect.is_empty())

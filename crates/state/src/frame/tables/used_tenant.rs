@@ -133,6 +133,7 @@ fn fill_commerce(state: &mut State) {
         statement_line: String::new(),
         returned_twice: Money(0),
         refunds_on_statement: Money(0),
+        debit: None,
     };
     let closed = crate::commerce::PortNumber {
         number: "+442".into(),

@@ -142,6 +142,7 @@ fn interception<'a>(
             Action::Tenant(id, _)
             | Action::Ledger(id, _)
             | Action::Bank(id, _)
+            | Action::Collection(id, _)
             | Action::CloseBooks(id, ..)
             | Action::SaveImportMap(id, ..) => refused(*id),
             Action::BillMonths(bills) => bills.iter().find_map(|bill| refused(bill.tenant)),

@@ -405,6 +405,8 @@ impl Installer<'_> {
                         lacking(Kind::PaymentGateway, &customer.gateway)
                             .filter(|_| !customer.cards.is_empty()),
                     );
+                    let mandate = customer.mandate.as_ref().and_then(|mandate| mandate.at_gateway());
+                    needed.extend(mandate.and_then(|known| lacking(Kind::PaymentGateway, &known.gateway)));
                     let months =
                         draft.billing.accounts().get(owner).into_iter().flat_map(|one| &one.closed_months);
                     let periods = months.filter_map(|month| month.period.as_ref());

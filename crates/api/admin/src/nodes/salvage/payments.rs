@@ -58,6 +58,9 @@ pub(super) async fn book_if_new(
             "it is a bank transfer: import its statement again, or enter it".to_owned(),
         ));
     }
+    if salvaged.entry.reason.starts_with("direct debit ") {
+        return Ok(Outcome::Left("it is a direct debit: its gateway or its statement reports it".to_owned()));
+    }
     let mut payments = session.view.commerce.payments_of(tenant);
     if payments.any(|payment| payment.state == PaymentState::Pending && payment.request.amount == amount) {
         return Ok(Outcome::Left(

@@ -33,6 +33,8 @@ pub(crate) enum BankTransferState {
 /// - `fee`: a fee of the bank.
 /// - `other`: business that Tandem does not book, such as rent or interest.
 /// - `duplicate`: an earlier file has the same line in other words.
+/// - `collection`: the credit of a collection file, or of one of its direct debits.
+/// - `returned_debit`: the return of a direct debit. To say so of a line, assign it to the customer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum LinePurpose {
@@ -41,6 +43,8 @@ pub enum LinePurpose {
     Fee,
     Other,
     Duplicate,
+    Collection,
+    ReturnedDebit,
 }
 
 /// A line of an imported bank statement.
@@ -87,7 +91,8 @@ pub struct BankTransferView {
     purpose: Option<LinePurpose>,
     /// Gateway. For a payout, the gateway that has made it. Example: `"card"`.
     gateway: Option<String>,
-    /// Fee. For a payout, the fees that the gateway has kept. Example: `"1.20"`.
+    /// Fee. The fees that a gateway has kept of a payout, or that the banks have added to a returned debit.
+    /// Example: `"1.20"`.
     fee: Option<String>,
     /// Taken back. A debit has returned the transfer to its payer.
     taken_back: bool,
@@ -192,6 +197,18 @@ impl BankTransferView {
             Purpose::Payout(gateway, fee) => {
                 (view.gateway, view.fee) = (Some(gateway.clone()), Some(fee.in_currency(&credit.currency)));
                 LinePurpose::Payout
+            }
+            Purpose::Collection(_) => {
+                view.state = BankTransferState::Booked;
+                LinePurpose::Collection
+            }
+            Purpose::Debit(tenant, id) | Purpose::Return(tenant, id, _) => {
+                view.state = BankTransferState::Booked;
+                view.payments.push(TransferPaymentView::of(state, &(*tenant, *id)));
+                if let Purpose::Return(.., fee) = purpose {
+                    view.fee = Some(fee.in_currency(&credit.currency));
+                }
+                if view.outgoing { LinePurpose::ReturnedDebit } else { LinePurpose::Collection }
             }
             Purpose::Entered => LinePurpose::Entered,
             Purpose::Fee => LinePurpose::Fee,

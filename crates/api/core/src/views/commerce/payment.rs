@@ -2,13 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
+use tandem_state::commerce::debit::{DebitScheme, Debits};
 use tandem_state::commerce::{AutoTopUp, Card, Dispute, Payment, PaymentMethod, PaymentState, Refund, Work};
 use tandem_state::{ClusterTime, State, TenantId};
 use utoipa::ToSchema;
 
+use super::debit::{DebitView, MandateView};
 use crate::time::rfc3339;
 
-/// A payment by card or bank transfer, or the saving of a card.
+/// A payment by card, direct debit or bank transfer, or the set-up of a card or a mandate.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PaymentView {
     /// ID. Identifies the payment. Example: `"1768469400000"`.
@@ -34,6 +36,8 @@ pub struct PaymentView {
     pub value_date: Option<String>,
     /// Card. The card that was charged or saved, while it is still saved.
     pub card: Option<Card>,
+    /// Direct debit. Null for any other method.
+    pub debit: Option<DebitView>,
     /// Automatic. Tandem started the payment, as a top-up or to collect an invoice.
     pub automatic: bool,
     /// Cancelling. The payment was cancelled, and the gateway has not confirmed that yet.
@@ -109,6 +113,7 @@ impl PaymentView {
             reference: non_empty(&request.reference),
             value_date: non_empty(&request.value_date),
             card: state.commerce.customer(tenant).cards.iter().find(is_used).cloned(),
+            debit: DebitView::of(payment),
             automatic: payment.is_automatic,
             cancelling: payment.is_cancelling,
             failure: non_empty(&payment.failure),
@@ -160,7 +165,7 @@ pub struct PaymentSettingsView {
     pub cards: Vec<Card>,
     /// Automatic top-up. Null if it is off.
     pub auto_top_up: Option<AutoTopUp>,
-    /// Pay invoices automatically. Unpaid invoices are collected from the default card.
+    /// Pay invoices automatically. Unpaid invoices are collected by direct debit, or else from the default card.
     pub auto_pay: bool,
     /// Paused. No automatic payment starts, because one failed or was disputed. Saving the settings or a card ends the
     /// pause.
@@ -168,6 +173,14 @@ pub struct PaymentSettingsView {
     /// Paused until. The time of the next attempt. Null without a pause, or if only the customer can end it.
     #[schema(format = DateTime)]
     pub paused_until: Option<String>,
+    /// Mandate. While it is usable, invoices are collected by direct debit, and not from a card.
+    pub mandate: Option<MandateView>,
+    /// Direct debit scheme. The scheme under which the customer can give a mandate on the gateway's page, if any.
+    pub debit_scheme: Option<DebitScheme>,
+    /// Signed mandates accepted. Staff can enter a signed SEPA mandate, because the tenant's issuer collects by file.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub signed_mandates: bool,
 }
 
 impl PaymentSettingsView {
@@ -191,6 +204,9 @@ impl PaymentSettingsView {
             auto_top_up: customer.auto_top_up,
             auto_pay: !customer.pays_manually,
             paused: pause.is_some(),
+            mandate: MandateView::of(state, tenant),
+            debit_scheme: Debits::of(state).gateway(tenant).map(|(_, scheme)| scheme),
+            signed_mandates: Debits::of(state).creditor(tenant).is_some(),
             paused_until: pause.filter(|until| *until != ClusterTime(u64::MAX)).map(rfc3339),
         }
     }

@@ -18,7 +18,7 @@ use tandem_api_core::views::commerce::bank::{
     AssignedPart, AssignmentBody, BankTransferView, ClassificationBody, LinePurpose,
 };
 use tandem_api_core::workers::blocking;
-use tandem_billing::accounting::bank::{Entered, Lookalikes, Matcher};
+use tandem_billing::accounting::bank::{Collections, Entered, Lookalikes, Matcher};
 use tandem_cluster::InvoiceReader;
 use tandem_state::billing::money::Money;
 use tandem_state::command::IdempotencyKey;
@@ -190,12 +190,33 @@ fn entered_payment(
     Some(Purpose::Payment(tenant, payment.id))
 }
 
+/// The tenant's direct debit that a line credits or returns.
+fn direct_debit(
+    state: &State,
+    key: &TransferKey,
+    line: &BankTransfer,
+    part: &TransferPart,
+) -> Option<Purpose> {
+    match line.purpose {
+        _ if part.amount != line.credit.amount => None,
+        Some(Purpose::Debit(tenant, _) | Purpose::Return(tenant, ..)) if tenant == part.tenant => {
+            line.purpose.clone()
+        }
+        _ => Collections::of(state, key.0).debit_for(
+            &line.credit,
+            is_outgoing(key),
+            (part.tenant, &part.invoice),
+        ),
+    }
+}
+
 /// Assign a bank transfer
 ///
 /// Books an imported transfer for one tenant, or in parts for several tenants or invoices. If staff have entered a
 /// bank transfer of that tenant with this amount and about this date, the line is that payment, and nothing is booked
-/// again. An outgoing line is assigned to the tenant whose refund it pays. A transfer that is booked gets 409; unassign
-/// it first.
+/// again. The same holds for a direct debit of a collection file. An outgoing line is assigned to the tenant whose
+/// refund it pays, or whose debit it returns; name the invoice if it includes a fee. A transfer that is booked gets
+/// 409; unassign it first.
 #[utoipa::path(post, path = "/v1/bank-transfers/{id}/assign", tag = "money",
     params(("id" = String, Path, description = "The transfer's ID.", example = "2026-01-15-3")),
     request_body = AssignmentBody, responses((status = 200, body = BankTransferView)))]
@@ -216,14 +237,15 @@ pub(crate) async fn assign(
     }
     let may_be_entered = !body.new_payment && !predates_bank_books(&state) && transfer.payments.is_empty();
     let entered = match parts.as_slice() {
-        [only] if may_be_entered => entered_payment(&state, &line, transfer, only),
+        [only] if may_be_entered => entered_payment(&state, &line, transfer, only)
+            .or_else(|| direct_debit(&state, &line, transfer, only)),
         _ => None,
     };
     let action = match entered {
         Some(purpose) => BankAction::Classify(line.1, line.2, purpose, Decider::Staff),
         None if is_outgoing(&line) => {
             return Err(Problem::conflict(
-                "no refund of that tenant awaits this line; refund its payment first",
+                "no refund or direct debit of that tenant awaits this line; refund its payment first",
             ));
         }
         None => BankAction::Assign(line.1, line.2, parts),
@@ -282,6 +304,14 @@ pub(crate) async fn classify(
                 || state.gateway_of_seller(seller, &transfer.credit.currency).map(|one| one.name.clone());
             let none = || Problem::invalid("gateway", "you have no payment gateway for this currency");
             Purpose::Payout(gateway.or_else(usual).ok_or_else(none)?, fee.unwrap_or_default())
+        }
+        LinePurpose::Collection => {
+            let known = transfer.purpose.clone().filter(|one| matches!(one, Purpose::Collection(_)));
+            let found = known.or_else(|| Collections::of(&state, owner).file_for(&transfer.credit));
+            found.ok_or_else(|| Problem::conflict("no collection awaits a line of this amount"))?
+        }
+        LinePurpose::ReturnedDebit => {
+            return Err(Problem::invalid("purpose", "assign a returned debit's line to its customer"));
         }
         LinePurpose::Entered => Purpose::Entered,
         LinePurpose::Fee => Purpose::Fee,
