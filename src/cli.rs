@@ -11,6 +11,7 @@ pub(crate) mod changes;
 mod cluster;
 pub(crate) mod commerce;
 mod contracts;
+pub(crate) mod debits;
 mod delete;
 mod demo;
 mod devices;

@@ -18,6 +18,7 @@ pub(crate) mod config_file;
 mod confirmation;
 mod contracts;
 mod cutover;
+mod debits;
 mod devices;
 mod doctor;
 mod drain;

@@ -187,8 +187,9 @@ pub(crate) enum BankCommand {
     Classify {
         /// The line's ID, from `tandem payments lines`
         id: String,
-        /// A gateway's payout, a bank's fee, money that was entered by hand, a duplicate line, or other business
-        #[arg(value_parser = ["payout", "fee", "entered", "duplicate", "other"])]
+        /// A gateway's payout, a bank's fee, money that was entered by hand, a duplicate line, the credit of a
+        /// collection file, or other business
+        #[arg(value_parser = ["payout", "fee", "entered", "duplicate", "collection", "other"])]
         purpose: String,
         /// For a payout: the gateway. Default: the one for the line's currency
         #[arg(long, value_name = "NAME")]

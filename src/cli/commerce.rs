@@ -7,6 +7,7 @@ use tandem_state::billing::money::Money;
 
 use super::Remote;
 use super::accounting::{AccountingCommand, BankCommand};
+use super::debits::DebitsCommand;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CommerceCommand {
@@ -25,6 +26,9 @@ pub(crate) enum CommerceCommand {
     /// List, request, enter and refund payments, and import bank statements
     #[command(subcommand, after_help = "Example:\n  tandem payments list --tenant acme")]
     Payments(PaymentsCommand),
+    /// Keep direct debit mandates, and collect invoices by SEPA file
+    #[command(subcommand, after_help = "Example:\n  tandem debits collect --dry-run")]
+    Debits(DebitsCommand),
     /// Close a period: the journal, balances, aged receivables and tax
     #[command(
         subcommand,

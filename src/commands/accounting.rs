@@ -188,7 +188,7 @@ fn act(remote: &Remote, id: &str, action: &str, body: &Value) -> anyhow::Result<
     post(remote, &format!("/v1/bank-transfers/{}/{action}", segment(id)), body, TRANSFER)
 }
 
-fn post(remote: &Remote, path: &str, body: &Value, fields: Fields) -> anyhow::Result<()> {
+pub(super) fn post(remote: &Remote, path: &str, body: &Value, fields: Fields) -> anyhow::Result<()> {
     with_client(remote, async |client: Client| {
         let result: Value = client.once()?.post(path, &[], body).await?;
         show(remote.format(), &result, |result| rows(std::slice::from_ref(result), fields))
@@ -222,7 +222,7 @@ fn format_import(result: &Value, is_dry_run: bool) -> String {
     let mut text = if is_dry_run && !columns.is_empty() { format_columns(&columns) } else { String::new() };
     for (title, items, fields) in [
         ("Payments", payments, PAYMENT),
-        ("Entered payments and payouts", explained, TRANSFER),
+        ("Entered payments, direct debits and payouts", explained, TRANSFER),
         ("Unassigned transfers", left_over, UNASSIGNED),
     ] {
         if !items.is_empty() {

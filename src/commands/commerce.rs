@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tandem_api::List;
 
 use super::resources::format_value;
-use super::{accounting, number_import, scoped, with_client};
+use super::{accounting, debits, number_import, scoped, with_client};
 use crate::cli::Remote;
 use crate::cli::commerce::*;
 use crate::client::{Client, segment};
@@ -72,6 +72,7 @@ pub(super) fn run(command: CommerceCommand) -> anyhow::Result<()> {
         CommerceCommand::Orders(command) => orders(command),
         CommerceCommand::Ports(command) => ports(command),
         CommerceCommand::Payments(command) => payments(command),
+        CommerceCommand::Debits(command) => debits::run(command),
         CommerceCommand::Accounting(command) => accounting::run(command),
         CommerceCommand::Customer(command) => customer(command),
         CommerceCommand::Tasks(remote) => list(&remote, "/v1/tasks", &[], usize::MAX, TASK),
