@@ -4,6 +4,7 @@ mod accounting;
 mod carrier_costs;
 mod contracts;
 mod credit;
+mod debits;
 mod dunning;
 mod e_invoices;
 mod inbound;

@@ -110,6 +110,33 @@ def cards(api: Api) -> None:
     api.call("delete_tenants_tenant_cards_id", TENANT, card)
 
 
+def direct_debits(api: Api) -> None:
+    """Gives a mandate at the gateway, and collects a customer in EUR by file."""
+    pay(api, api.call("post_tenants_tenant_mandate_setups", TENANT, body={})["id"])
+    api.call("delete_tenants_tenant_mandate", TENANT)
+    sepa = {"creditor_id": "DE98ZZZ09999999999"}
+    invoicing = {"issuer": "gmbh", "address": ["Debtor"], "due_days": 0, "email": "pay@debtor.example"}
+    account = {"rate_deck": "euro", "credit_limit": "100", "invoices": invoicing}
+    config = {
+        "issuers": [{"name": "gmbh", "address": ["GmbH"], "iban": "DE02120300000000202051", "sepa": sepa}],
+        "rate_decks": [{"name": "euro", "currency": "EUR", "rates": []}],
+        "tenants": [{"name": "debtor", "domain": "debtor.example", "currency": "EUR", "account": account}],
+    }
+    api.call("post_config", body=config)
+    api.call("put_tenants_tenant_mandate", "debtor", body=api.example("MandateBody", "address"))
+    api.call("get_tenants_tenant_invoice_preview", "debtor")
+    api.call("post_tenants_tenant_charges", "debtor", body=api.example("ChargeBody", "product"))
+    api.call("post_tenants_tenant_invoices", "debtor")
+    assert api.call("get_debit_collection_preview")["debits"]
+    api.call("post_debit_collections_id_cancel", api.call("post_debit_collections", body={})["id"])
+    collection = api.call("post_debit_collections", body={})["id"]
+    assert b"pain.008" in api.call("get_debit_collections_id_file", collection).payload.read()
+    debit = api.items("get_tenants_tenant_payments", "debtor")[0]["id"]
+    api.call("post_tenants_tenant_payments_id_return", "debtor", debit, body=api.example("DebitReturnBody"))
+    assert api.call("post_tenants_tenant_payments_id_undo_return", "debtor", debit)["state"] == "pending"
+    api.call("post_debit_collections_id_confirm", collection, refused=409)
+
+
 def webhook(api: Api) -> None:
     """The signature covers the bytes that the generated client sends, which are compact JSON."""
     event, now = {"type": "ping"}, int(time.time())

@@ -47,6 +47,7 @@ SCENARIOS = [
     commerce.payments,
     commerce.bank_statements,
     commerce.cards,
+    commerce.direct_debits,
     commerce.webhook,
     commerce.invoices,
     commerce.plans_and_shipments,

@@ -2,7 +2,7 @@
 //! idempotency keys, and repeats and reorders its events.
 
 use serde_json::json;
-use tandem_sandbox::{Effect, Fault, LoggedRequest};
+use tandem_sandbox::{Effect, Fault};
 
 use super::gateway::Gateway;
 use super::payer::{PATIENCE, Payer, text};
@@ -44,16 +44,6 @@ fn unreliable_gateway(demo: &Demo, hold: Fault) -> Gateway {
     gateway
 }
 
-/// Lets the dead leader's request arrive after all others, if the gateway has not carried it out yet.
-fn release_last(gateway: &Gateway, hold: &Fault) {
-    let is_like =
-        |request: &&LoggedRequest| request.method == hold.method && request.path.ends_with(&hold.path);
-    let count = || gateway.sandbox.requests().iter().filter(is_like).count();
-    let before = count();
-    gateway.sandbox.release();
-    eventually(PATIENCE, "the late request", || (hold.after || count() > before).then_some(()));
-}
-
 /// Kills the leader while the gateway holds its request. Returns the killed node.
 fn kill_leader_at(demo: &Demo, tenant: &str, hold: Fault) -> u8 {
     let step = format!("{hold:?}");
@@ -65,7 +55,7 @@ fn kill_leader_at(demo: &Demo, tenant: &str, hold: Fault) -> u8 {
         eventually(PATIENCE, &step, || (gateway.sandbox.held() > 0).then_some(()));
         demo.kill_watchdogs(&[leader]);
     });
-    release_last(&gateway, &hold);
+    gateway.release_last(&hold);
     gateway.repeat_and_reorder_events();
     assert_eq!(gateway.amounts("charges"), [2000, 1000], "{step}");
     assert_eq!(gateway.amounts("refunds"), [400], "{step}");

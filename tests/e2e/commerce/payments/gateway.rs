@@ -1,8 +1,8 @@
 //! The sandbox's Stripe as a cluster's gateway for one currency, so that tests can share a cluster.
 
 use serde_json::{Value, json};
-use tandem_sandbox::Sandbox;
 use tandem_sandbox::stripe::{SECRET_KEY, WEBHOOK_SECRET, signature};
+use tandem_sandbox::{Fault, LoggedRequest, Sandbox};
 
 use super::http::send;
 use super::payer::{PATIENCE, node_url, request};
@@ -65,6 +65,16 @@ impl Gateway {
         self.control("release-events", &json!({"times": 3, "reversed": true}));
         let count = || send("GET", &self.sandbox.url("/stripe/control/events"), &[], "").ok();
         eventually(PATIENCE, "all events are accepted", || (count()["undelivered"] == 0).then_some(()));
+    }
+
+    /// Lets the dead leader's request arrive after all others, if the gateway has not carried it out yet.
+    pub(crate) fn release_last(&self, hold: &Fault) {
+        let is_like =
+            |request: &&LoggedRequest| request.method == hold.method && request.path.ends_with(&hold.path);
+        let count = || self.sandbox.requests().iter().filter(is_like).count();
+        let before = count();
+        self.sandbox.release();
+        eventually(PATIENCE, "the late request", || (hold.after || count() > before).then_some(()));
     }
 
     /// The objects of a kind such as `charges`, newest first.
