@@ -1,6 +1,6 @@
 import { Button } from "@mantine/core";
 import { Upload } from "lucide-react";
-import { useState } from "react";
+import { Suspense, lazy, useState } from "react";
 import { useAllows } from "../../api";
 import { t } from "../../i18n";
 import { Page, PageTabs } from "../../kit";
@@ -9,6 +9,8 @@ import { BankAccounts } from "./BankAccounts";
 import { BankBalances, Differences } from "./BankBalances";
 import { Lines } from "./Lines";
 import { StatementDialog } from "./StatementDialog";
+
+const DirectDebits = lazy(() => import("./DirectDebits"));
 
 export default function BankTransfers() {
   const [isImporting, setImporting] = useState(false);
@@ -25,6 +27,11 @@ export default function BankTransfers() {
       {useAllows("GET /v1/bank-accounts") && <BankAccounts />}
     </>
   );
+  const debits = (
+    <Suspense>
+      <DirectDebits />
+    </Suspense>
+  );
   return (
     <Page
       title={t("Bank transfers")}
@@ -36,6 +43,7 @@ export default function BankTransfers() {
         tabs={[
           { value: "incoming", label: t("Incoming|money"), content: <Lines /> },
           { value: "outgoing", label: t("Outgoing|money"), content: <Lines outgoing /> },
+          { value: "debits", label: t("Direct debits"), content: debits },
           { value: "accounts", label: t("Bank accounts"), content: accounts },
         ]}
       />

@@ -21,6 +21,8 @@ const MEANINGS: Record<Schemas["LinePurpose"], string> = {
   other: t("Business that Tandem does not book, such as rent or interest."),
   entered: t("Staff have booked this money as a top-up. For an entered bank transfer, assign the line instead."),
   duplicate: t("An earlier file has the same line. This copy leaves the bank account's balance."),
+  collection: t("The bank has credited a collection file."),
+  returned_debit: t("Assign the line to its customer instead."),
 };
 
 function Line({ transfer }: { transfer: Transfer }) {
@@ -59,6 +61,9 @@ export function AssignDialog({ transfer, onClose }: Props): ReactNode {
         description={outgoing ? t("The customer whose refund this line pays. Refund the payment first.") : undefined}
         required
       />
+      {outgoing && (
+        <TextField name="invoice" label={t("Invoice")} description={t("For a returned direct debit with a fee.")} />
+      )}
       {!outgoing && (
         <>
           <TextField

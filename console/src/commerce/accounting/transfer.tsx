@@ -40,6 +40,8 @@ export const PURPOSES: Record<Schemas["LinePurpose"], string> = {
   other: t("Other business"),
   entered: t("Entered by hand"),
   duplicate: t("Duplicate|line"),
+  collection: t("Direct debit"),
+  returned_debit: t("Returned|debit"),
 };
 
 const SIMILAR = t("An earlier transfer has the same date, amount and payer.");

@@ -2,7 +2,8 @@ import { Divider } from "@mantine/core";
 import { CreditCard } from "lucide-react";
 import { type Schemas, api } from "../../api";
 import { amountError, nameError } from "../../customers/account";
-import { CopyField, FieldRow, MoneyField, PickerField, SecretField, formatMoney } from "../../kit";
+import { CopyField, FieldRow, MoneyField, MultiSelectField, NumberField, PickerField } from "../../kit";
+import { SecretField, formatMoney } from "../../kit";
 import { tenantName } from "../../kit/names";
 import { ResourceTable } from "../../system/ResourceTable";
 import { ApiUrlField, NameField, StoredSecretField, useIsUrlChanged } from "../fields";
@@ -10,6 +11,11 @@ import { ApiUrlField, NameField, StoredSecretField, useIsUrlChanged } from "../f
 type Gateway = Schemas["PaymentGateway"];
 
 const PATH = "/v1/payment-gateways/{key}";
+const SCHEMES = [
+  { value: "sepa", label: "SEPA (EUR)" },
+  { value: "bacs", label: "Bacs (GBP)" },
+  { value: "ach", label: "ACH (USD)" },
+];
 
 function Fields({ gateway: { name, currency }, isNew }: { gateway: Gateway; isNew: boolean }) {
   const isNeeded = useIsUrlChanged() || isNew;
@@ -34,6 +40,15 @@ function Fields({ gateway: { name, currency }, isNew }: { gateway: Gateway; isNe
         <PickerField name="currency" kind="currency" label="Currency" placeholder="All currencies" />
         <MoneyField name="minimum" label="Minimum payment" currency={currency} />
         <ApiUrlField fallback="https://api.stripe.com" />
+      </FieldRow>
+      <FieldRow>
+        <MultiSelectField
+          name="direct_debit.schemes"
+          label="Direct debit"
+          description="The schemes that are activated at Stripe."
+          options={SCHEMES}
+        />
+        <NumberField name="direct_debit.notice_days" label="Days of notice" description="Empty for the scheme's own." />
       </FieldRow>
     </>
   );
@@ -60,7 +75,11 @@ export function Gateways() {
       ]}
       blank={{ kind: "stripe", minimum: "1.00" }}
       validate={({ name, minimum }, saved) => ({ name: !saved && nameError(name), minimum: amountError(minimum) })}
-      save={(body, isNew) => (isNew ? api.create : api.put)(PATH, { path: { key: body.name ?? "" }, body })}
+      save={(gateway, isNew) => {
+        // The server keeps the setting if it is omitted.
+        const body = { ...gateway, direct_debit: gateway.direct_debit?.schemes?.length ? gateway.direct_debit : {} };
+        return (isNew ? api.create : api.put)(PATH, { path: { key: body.name ?? "" }, body });
+      }}
       remove={(key) => api.delete(PATH, { path: { key } })}
       absence="Connect your Stripe account. Until then, staff enter all top-ups and bank transfers by hand."
       removal="Its customers can no longer pay by card, and its payments can no longer be refunded from here."

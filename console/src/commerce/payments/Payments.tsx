@@ -14,6 +14,8 @@ const METHODS: Record<Payment["method"], string> = {
   saved_card: t("Saved card"),
   card_setup: t("Card set-up"),
   bank_transfer: t("Bank transfer"),
+  direct_debit: t("Direct debit"),
+  mandate_setup: t("Set up direct debit"),
 };
 
 function stateOf({ state, refunded, disputed, currency, failure }: Payment) {
@@ -37,6 +39,7 @@ function stateOf({ state, refunded, disputed, currency, failure }: Payment) {
 
 function purposeOf({ method, invoice, automatic }: Payment): string {
   if (method === "card_setup") return t("Saving a card");
+  if (method === "mandate_setup") return t("Set up direct debit");
   return (invoice ? t("Invoice {invoice}", { invoice }) : t("Top-up")) + (automatic ? t(", automatic") : "");
 }
 

@@ -6,7 +6,8 @@ import { ConfirmButton, EmptyState, FieldRow, Form, MoneyField, Section, SimpleT
 import { SwitchField, tenantPath, useAction, useForm, useNavigate, useNow } from "../../kit";
 import { May } from "../../kit/rights";
 import { amountError } from "../money";
-import { PAYMENT_SETTINGS, type Settings, cardLabel, follow } from "./payment";
+import { DirectDebit } from "./DirectDebit";
+import { PAYMENT_SETTINGS, type Settings, accountLabel, cardLabel, follow } from "./payment";
 
 type Card = Schemas["Card"];
 
@@ -105,7 +106,7 @@ function topUpErrors({ below, amount, daily_limit }: Partial<Schemas["AutoTopUp"
 }
 
 function AutomaticPayments({ settings }: { settings: Settings }) {
-  const { currency, auto_pay, auto_top_up, cards } = settings;
+  const { currency, auto_pay, auto_top_up, cards, mandate } = settings;
   const tenant = useTenant();
   const form = useForm({
     initial: { auto_pay, auto_top_up, topsUp: Boolean(auto_top_up) },
@@ -114,8 +115,9 @@ function AutomaticPayments({ settings }: { settings: Settings }) {
       api.put(PAYMENT_SETTINGS, { path: { tenant }, body: { ...body, auto_top_up: topsUp ? body.auto_top_up : null } }),
     success: t("Automatic payments saved"),
   });
-  const description = cards[0]
-    ? t("They use your {cards}.", { cards: cardLabel(cards[0]) })
+  const used = [mandate?.usable && accountLabel(mandate), cards[0] && cardLabel(cards[0])].filter(Boolean);
+  const description = used.length
+    ? t("They use your {cards}.", { cards: used.join(", ") })
     : t("They start when you have saved a card.");
   const amount = (name: string) => ({ name: `auto_top_up.${name}`, currency, required: true });
   return (
@@ -148,6 +150,8 @@ function AutomaticPayments({ settings }: { settings: Settings }) {
 }
 
 export function PaymentMethods({ settings }: { settings: Settings }) {
+  const hasDebits = Boolean(settings.mandate ?? settings.debit_scheme) || settings.signed_mandates;
+  if (!settings.available && hasDebits) return <DirectDebit settings={settings} />;
   if (!settings.available) {
     return (
       <Section>
@@ -162,6 +166,7 @@ export function PaymentMethods({ settings }: { settings: Settings }) {
   return (
     <>
       <Cards settings={settings} />
+      {hasDebits && <DirectDebit settings={settings} />}
       <AutomaticPayments settings={settings} />
     </>
   );

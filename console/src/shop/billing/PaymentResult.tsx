@@ -37,6 +37,8 @@ function Pending({ payment }: { payment: Payment }) {
   const { method, checkout_url, cancelling } = payment;
   const hasLeft = useUrlState("checkout")[0] === "cancelled";
   if (cancelling) return <Notice tone="info">{t("The payment is being cancelled.")}</Notice>;
+  if (!checkout_url && method === "mandate_setup")
+    return <Notice tone="info">{t("The mandate is being set up. Checking the bank account can take days.")}</Notice>;
   if (!checkout_url && method !== "saved_card")
     return <Notice tone="info">{t("The payment page is being prepared.")}</Notice>;
   if (checkout_url && hasLeft) {
@@ -63,6 +65,15 @@ function Result({ payment, onClose }: { payment: Payment; onClose: () => void })
   const { state, method, amount, currency, invoice, failure } = payment;
   const isCard = method === "card_setup";
   if (state === "pending") return <Pending payment={payment} />;
+  if (method === "mandate_setup") {
+    const isSaved = state === "succeeded";
+    const title = isSaved ? t("Mandate saved") : t("The mandate was not saved");
+    return (
+      <Notice tone={isSaved ? "good" : "bad"} title={title} onClose={onClose}>
+        {failure && errorText(failure)} {t("Nothing was charged.")}
+      </Notice>
+    );
+  }
   if (state === "succeeded") {
     const sum = formatAmount(amount, currency);
     const use = invoice

@@ -4,22 +4,26 @@ import { useState } from "react";
 import { type Schemas, errorText, useTenant } from "../../api";
 import { useManages } from "../../customers/account";
 import { t } from "../../i18n";
-import { DataTable, formatAmount, formatDateTime } from "../../kit";
+import { DataTable, formatAmount, formatDate, formatDateTime } from "../../kit";
 import { May } from "../../kit/rights";
 import { Detail } from "../Detail";
 import { isPositive } from "../money";
 import { PAYMENT_STATES, StateBadge, stateOptions } from "../states";
+import { DebitButtons } from "./DirectDebit";
 import { type Payment, cardLabel } from "./payment";
 import { CheckoutButtons } from "./PaymentResult";
 import { RefundDialog } from "./staffDialogs";
 
 function purpose({ method, invoice, automatic }: Payment): string {
   if (method === "card_setup") return t("Saving a card");
+  if (method === "mandate_setup") return t("Set up direct debit");
   if (invoice) return automatic ? t("Invoice {invoice} (automatic)", { invoice }) : t("Invoice {invoice}", { invoice });
   return automatic ? t("Automatic top-up") : t("Top-up");
 }
 
-function source({ method, card, reference }: Payment): string {
+function source({ method, card, reference, debit }: Payment): string {
+  if (debit) return t("Direct debit on {date}", { date: formatDate(`${debit.date}T12:00`) });
+  if (method === "mandate_setup") return t("Bank account");
   if (method === "bank_transfer") return reference ? t("Bank transfer {reference}", { reference }) : t("Bank transfer");
   return card ? cardLabel(card) : t("Card");
 }
@@ -35,7 +39,7 @@ function Status({ payment }: { payment: Payment }) {
   const { state, failure, error, refunds, disputes, currency, cancelling } = payment;
   const notes = [
     cancelling && t("The payment is being cancelled"),
-    state === "failed" && failure,
+    failure,
     error,
     ...refunds.map(
       (one) => `${refundTexts(formatAmount(one.amount, currency))[one.state]}${one.reason && `: ${one.reason}`}`,
@@ -60,6 +64,7 @@ export function Payments() {
   const actions = (payment: Payment) => (
     <Group gap="xs" justify="flex-end">
       <CheckoutButtons payment={payment} />
+      {payment.debit && <DebitButtons payment={payment} />}
       {manages && isPositive(payment.refundable) && (
         <May to="POST /v1/tenants/{tenant}/payments/{id}/refunds">
           <Button size="xs" variant="default" onClick={() => setRefunding(payment)}>

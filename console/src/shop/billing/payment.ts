@@ -11,6 +11,9 @@ export const PAYMENT_SETTINGS = "/v1/tenants/{tenant}/payment-settings";
 export const cardLabel = ({ brand, last4 }: Schemas["Card"]) =>
   t("{value} ending in {last4}", { value: brand === "amex" ? "American Express" : humanize(brand || "card"), last4 });
 
+export const accountLabel = ({ last4 }: { last4: string }) =>
+  t("{value} ending in {last4}", { value: t("Bank account"), last4 });
+
 /** Leaves the console for the gateway's page. */
 export function openCheckout(url: string) {
   if (!/^https?:\/\//i.test(url)) throw new ApiError(502, t("The payment page has an invalid address"));

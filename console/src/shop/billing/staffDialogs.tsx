@@ -50,13 +50,15 @@ export function TransferDialog({ tenant, currency, invoice, onClose }: TransferP
 }
 
 export function RefundDialog({ payment, onClose }: { payment: Payment; onClose: () => void }) {
-  const { tenant, id, currency, refundable, method } = payment;
+  const { tenant, id, currency, refundable, method, debit } = payment;
+  const isManual = method === "bank_transfer" || Boolean(debit?.collection);
+  const back = debit ? t(", and goes back to the bank account.") : t(", and goes back to the card.");
   const who = useName("tenant", tenant);
   const form = useForm({
     initial: { amount: refundable, reason: "" },
     validate: ({ amount }) => ({ amount: amountError(amount, currency, { max: refundable }) }),
     onSubmit: (body) => api.post("/v1/tenants/{tenant}/payments/{id}/refunds", { path: { tenant, id }, body }),
-    success: method === "bank_transfer" ? t("Refund booked") : t("Refund started"),
+    success: isManual ? t("Refund booked") : t("Refund started"),
     onSuccess: onClose,
   });
   return (
@@ -68,7 +70,7 @@ export function RefundDialog({ payment, onClose }: { payment: Payment; onClose: 
     >
       <Text size="sm">
         {t("The amount is taken from the balance{value} This cannot be undone.", {
-          value: method === "bank_transfer" ? t(". Transfer it back at your bank.") : t(", and goes back to the card."),
+          value: isManual ? t(". Transfer it back at your bank.") : back,
         })}
       </Text>
       <Text size="sm">

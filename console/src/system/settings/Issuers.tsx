@@ -50,6 +50,10 @@ function Fields({ issuer, isNew }: { issuer: Schemas["Issuer"]; isNew: boolean }
         <TextField name="registration_number" label={t("Company registration number")} />
         <TextField name="iban" label="IBAN" />
         <TextField name="bic" label="BIC" />
+        <TextField name="sepa.creditor_id" label={t("Creditor identifier")} placeholder="DE98ZZZ09999999999" />
+        {issuer.sepa?.creditor_id && (
+          <NumberField name="sepa.notice_days" label={t("Days of notice")} placeholder="14" />
+        )}
       </FieldRow>
       <FieldRow>
         <TextField
@@ -109,11 +113,12 @@ export function Issuers() {
       save={(issuer, isNew) => {
         const name = `${isNew ? prefix : ""}${issuer.name ?? ""}`;
         const address = issuer.address?.filter((line) => line.trim());
-        // The server keeps a series, a currency, a time zone or a telephone that is omitted.
+        // The server keeps a series, a creditor, a currency, a time zone or a telephone that is omitted.
         const series = issuer.series?.prefix ? issuer.series : {};
         const { currency, timezone, telephone } = issuer;
         const cleared = { currency: currency ?? "", timezone: timezone ?? "", telephone: telephone ?? "" };
-        const body = { ...issuer, name, address, series, ...cleared };
+        const sepa = issuer.sepa?.creditor_id ? issuer.sepa : {};
+        const body = { ...issuer, name, address, series, sepa, ...cleared };
         return (isNew ? api.create : api.put)(PATH, { path: { key: name }, body });
       }}
       remove={(key) => api.delete(PATH, { path: { key } })}
