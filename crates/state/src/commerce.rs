@@ -228,7 +228,7 @@ impl Commerce {
         }
     }
 
-    /// Forgets the cards and the mandate that a restored tenant had at its gateway. Its deletion has removed them there.
+    /// Forgets the cards and the mandate that a restored tenant had at its gateway. Its deletion has removed them.
     pub(crate) fn forget_cards(&mut self, tenant: TenantId) {
         if let Some(customer) = self.customers.get_mut(&tenant) {
             customer.cards.clear();

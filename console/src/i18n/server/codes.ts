@@ -32,6 +32,7 @@ export interface ParamNames {
   balances_disagree: never;
   barred: "from";
   barred_by_rule: "from" | "rule";
+  being_debited: never;
   being_ported: "number";
   belongs_to: "owner";
   below_top_up: never;

@@ -1,7 +1,7 @@
 //! Direct debit (decision 0193). A debit is a [`Payment`] of one invoice under the customer's [`Mandate`].
 //!
 //! It is announced, submitted to a gateway or in a collection file, and then pending for days. Its submission marks the
-//! invoice, so nothing collects that again by itself. [`Debits`] reads what is due, and [`DebitBook`] changes the state.
+//! invoice, so nothing collects that again by itself. [`Debits`] reads what is due, and `DebitBook` changes it.
 
 mod collection;
 mod mandate;

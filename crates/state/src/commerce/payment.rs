@@ -142,7 +142,7 @@ pub struct Payment {
     pub reported_refunds: Money,
     #[n(16)]
     pub disputes: Vec<Dispute>,
-    /// The card or bank account that this payment saved, so that a repeated report does not restore it after its removal.
+    /// The card or bank account that it saved, so that a repeated report does not restore that after its removal.
     #[n(17)]
     pub saved_card: String,
     /// The books that have the money. `None` until it has arrived, and before version 6.
