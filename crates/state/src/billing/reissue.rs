@@ -10,6 +10,7 @@ use super::ledger::Facts;
 use super::money::Money;
 use super::{Billing, EntryKind, InvoiceFiles, NewEntry, Treatment, levy_title};
 use crate::apply::ApplyStep;
+use crate::commerce::{Commerce, Payment, PaymentState};
 use crate::config::{Common, Invoice};
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
@@ -47,12 +48,20 @@ pub struct Reissue {
 
 impl Billing {
     /// Refuses an invoice that cannot be replaced as a whole.
-    pub fn check_reissue(&self, common: &Common, invoice: &Invoice) -> Result<(), Refusal> {
+    pub fn check_reissue(
+        &self,
+        common: &Common,
+        commerce: &Commerce,
+        invoice: &Invoice,
+    ) -> Result<(), Refusal> {
         let Invoice { number, tenant, total, issuer, .. } = invoice;
         let account = self.account_of(common, *tenant)?;
         let has_seller = common.invoice_settings(*tenant).is_some_and(|settings| settings.issuer == *issuer)
             && common.reseller(*tenant) == invoice.reseller
             && self.account_currency(common, *tenant) == invoice.currency;
+        let is_collecting = |one: &Payment| {
+            one.state == PaymentState::Pending && one.request.method.is_off_session() && !one.is_scheduled()
+        };
         let why = if *total <= Money(0) {
             reason!(WrongState, "{number} charges nothing, so it cannot be issued again")
         } else if invoice.parts.is_empty() || !self.knows_debt(*tenant) {
@@ -66,6 +75,14 @@ impl Billing {
             reason!(
                 WrongState,
                 "the tenant's issuer, reseller or currency has changed since invoice {number}"
+            )
+        } else if commerce
+            .payments_of(*tenant)
+            .any(|one| is_collecting(one) && one.request.invoice == *number)
+        {
+            reason!(
+                WrongState,
+                "invoice {number} is being collected; wait until it is paid, or its payment fails"
             )
         } else if !account.closed_months.is_empty() {
             reason!(WrongState, "the tenant's next invoice is being issued; try again in a minute")
@@ -102,7 +119,7 @@ impl Reissue {
         let wrong =
             state.find::<Invoice>(TenantId::PROVIDER, &replaces.invoice).filter(|one| one.tenant == tenant);
         let wrong = wrong.cloned().ok_or_else(|| Refusal::NoSuch(format!("invoice {}", replaces.invoice)))?;
-        state.billing.check_reissue(&state.common, &wrong)?;
+        state.billing.check_reissue(&state.common, &state.commerce, &wrong)?;
         let settled = state.billing.settled_part(&wrong);
         let (facts, _) = book_credit_note(state, step, &wrong.number, (wrong.total, reason), credit_note)?;
         let Invoice { from, until, issuer, coverage, reseller, .. } = wrong.clone();

@@ -39,7 +39,7 @@ async fn preview_reissue(
 ) -> Result<JsonResponse<ReissuePreviewView>, Problem> {
     session.require_reseller(session.tenant(&tenant)?.0)?;
     let (found, document) = find(&api, &session, &tenant, &number).await?;
-    session.view.billing.check_reissue(&session.view, &found.invoice)?;
+    session.view.billing.check_reissue(&session.view, &session.view.commerce, &found.invoice)?;
     Ok(session.respond(draft(&api, &session, (&found.invoice, &document), "").await?.invoice.into()))
 }
 
@@ -66,7 +66,7 @@ async fn reissue(
     check_reason(reason)?;
     // A repeated request gets its first outcome, although its invoice is credited by now.
     if !is_repeated(&session, key.as_ref()) {
-        session.view.billing.check_reissue(&session.view, &wrong)?;
+        session.view.billing.check_reissue(&session.view, &session.view.commerce, &wrong)?;
     }
     let prepare = |session: Session| {
         let (api, subject) = (&api, (&wrong, &document));

@@ -8,7 +8,7 @@ use crate::invoice::Replacing;
 
 impl Provider {
     pub(super) fn reissue(&mut self, nth: usize) -> Outcome {
-        self.state.billing.check_reissue(&self.state, self.invoice(nth))?;
+        self.state.billing.check_reissue(&self.state, &self.state.commerce, self.invoice(nth))?;
         let document = StoredDocument::Rounded(Box::new(self.issued[nth].statement.clone()));
         let Replacing { invoice, action, .. } =
             document.replacing(&self.state, &self.ledger, self.invoice(nth), "wrong").unwrap();
@@ -71,6 +71,29 @@ fn the_payment_of_the_wrong_invoice_does_not_go_to_another_one() {
     provider.post(EntryKind::TopUp, "21");
     provider.reissue(0).unwrap();
     assert_eq!([1, 2].map(|nth| provider.status(nth)), [PaymentStatus::Open, PaymentStatus::Paid]);
+}
+
+#[test]
+fn an_invoice_that_is_being_collected_is_not_issued_again() {
+    use tandem_state::commerce::{Card, GatewayReport, PaymentState};
+    let mut provider = customer(&json!({}), &invoiced());
+    let gateway = of::<config::PaymentGateway>(json!({"name": "card", "secret_key": "key"}));
+    provider.configure(ConfigChange::put("", gateway));
+    let act = |action| Action::Tenant(ACME, action);
+    let (method, return_url) = (PaymentMethod::CardSetup, "https://acme.example/".to_owned());
+    provider.run(act(TenantAction::StartPayment(NewPayment { method, return_url, ..NewPayment::default() })));
+    let report = |provider: &mut Provider, card| {
+        let id = provider.state.commerce.payments_of(ACME).next_back().unwrap().id;
+        let report = GatewayReport { state: Some(PaymentState::Succeeded), card, ..GatewayReport::default() };
+        provider.run(act(TenantAction::ReportPayment(id, Box::new(report))));
+    };
+    report(&mut provider, Some(Card { id: "pm_1".into(), ..Card::default() }));
+    provider.bill_months(2..=2);
+    provider.run(Action::Review(vec![ACME]));
+    assert!(provider.reissue(0).unwrap_err().to_string().contains("is being collected"));
+    report(&mut provider, None);
+    provider.reissue(0).unwrap();
+    assert_eq!(provider.status(1), PaymentStatus::Paid);
 }
 
 #[test]
