@@ -1,5 +1,7 @@
 //! A customer's mandate: given on the gateway's page, or signed and then entered by staff.
 
+use std::sync::Arc;
+
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
@@ -299,8 +301,17 @@ impl Commerce {
         }
         for id in Vec::from_iter(self.payments_of(tenant).filter(|one| one.debit.is_some()).map(|one| one.id))
         {
-            let payment = self.payments.get_mut(&(tenant, id)).map(std::sync::Arc::make_mut);
-            let Some(debit) = payment.and_then(|one| one.debit.as_mut()) else { continue };
+            self.payments.get_mut(&(tenant, id)).into_iter().for_each(Payment::forget_account);
+        }
+    }
+}
+
+impl Payment {
+    /// Removes the bank account and its holder from a debit.
+    pub(crate) fn forget_account(payment: &mut Arc<Payment>) {
+        if payment.debit.is_some()
+            && let Some(debit) = Arc::make_mut(payment).debit.as_mut()
+        {
             debit.mandate.holder.clear();
             if let MandateSource::File(_, account) = &mut debit.mandate.source {
                 *account = BankDetails::default();

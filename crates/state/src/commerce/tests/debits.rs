@@ -200,3 +200,11 @@ fn a_removed_tenant_leaves_no_mandate_and_no_holder_behind() {
     assert_eq!(debits(&shop)[0].debit.as_ref().unwrap().mandate.holder, "");
     assert!(shop.state.outbox.work().any(|(work, _)| matches!(work, Work::DetachCard(..))));
 }
+
+#[test]
+fn a_sealed_debit_does_not_name_the_accounts_holder() {
+    let (shop, id) = submitted();
+    let payment = std::sync::Arc::new(shop.state.commerce.payment(ACME, id).unwrap().clone());
+    assert!(format!("{payment:?}").contains("Acme Ltd"));
+    assert!(!format!("{:?}", crate::bundles::BundleRow::from(payment)).contains("Acme Ltd"));
+}

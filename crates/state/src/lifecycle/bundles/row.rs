@@ -85,7 +85,9 @@ pub fn payment_row_id(id: u64) -> String {
 }
 
 impl From<Arc<Payment>> for BundleRow {
-    fn from(payment: Arc<Payment>) -> BundleRow {
+    /// No deletion reaches into a bundle of invoices, so a debit's bank account stays out of it.
+    fn from(mut payment: Arc<Payment>) -> BundleRow {
+        Payment::forget_account(&mut payment);
         BundledItem::Payment(payment_row_id(payment.id), payment).into()
     }
 }
