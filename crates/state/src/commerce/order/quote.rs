@@ -11,7 +11,7 @@ use crate::billing::{ChargeKind, MoreLines};
 use crate::bounds::invalid;
 use crate::command::{Origin, Principal};
 use crate::commerce::{PortDirection, PortState, plan_change};
-use crate::config::Extension;
+use crate::config::{Extension, NumberTarget};
 use crate::ids::{Incarnation, NodeId, TenantId};
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -75,6 +75,14 @@ impl Quote {
         let (principal, position, now) = (Principal::Node(origin.node), state.position, state.time);
         let step =
             &mut ApplyStep { origin: &origin, principal: &principal, position, now, effects: Vec::new() };
+        // The destination of a number does not change its price.
+        let any =
+            state.all_of::<Extension>(tenant).next().map(|one| NumberTarget::Extension(one.number.clone()));
+        let routed = |line: &OrderLine| {
+            let to = line.to.clone().or_else(|| any.clone().filter(|_| !line.number.is_empty()));
+            OrderLine { to, ..line.clone() }
+        };
+        let lines = &Vec::from_iter(lines.iter().map(routed));
         // An order that waits for a payment needs no credit.
         let id = state.place_order(step, tenant, lines, true)?;
         let order = state.commerce.known_order(tenant, id)?;

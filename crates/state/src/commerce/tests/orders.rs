@@ -207,3 +207,13 @@ fn a_failed_order_stores_fixed_words_and_shows_the_reason() {
     assert_eq!(order.failure, "to: is invalid");
     assert_eq!(order.failure_text(&shop.state, ACME), "to: is missing");
 }
+
+#[test]
+fn a_number_is_quoted_without_a_destination() {
+    let shop = Shop::open();
+    let quote =
+        |line: OrderLine| Quote::of(&shop.state, ACME, QuoteRequest { order: &[line], ..Default::default() });
+    let routed = quote(number(OWN)).unwrap();
+    assert!(routed.monthly_after > routed.monthly_before);
+    assert_eq!(quote(OrderLine { to: None, ..number(OWN) }), Ok(routed));
+}
