@@ -222,6 +222,9 @@ impl Shell {
             true => note.total.value().negated(),
             false => Money(percent_of(invoice.total.0, step.amount)).min(left),
         };
+        if invoice.total <= Money(0) {
+            return Err("the rule `gain` goes by totals, so a unit test credits such a month".to_owned());
+        }
         let files =
             InvoiceFiles { number: number.clone(), document: file, pdf: file, due: self.now, ..facts };
         let invoice = invoice.number;

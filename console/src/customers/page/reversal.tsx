@@ -18,10 +18,6 @@ interface Props {
   kind: string;
 }
 
-const KINDS: Entry["kind"][] = ["top_up", "payment_reversal", "adjustment", "write_off", "charge", "refund"];
-/** Entries of those kinds that the server never reverses. Only their reason tells them apart. */
-const FINAL = /^(reversal of entry|card payment|dispute of payment) \d/;
-
 function ReverseDialog({ tenant, currency, entry, kind, onClose }: Props & { onClose: () => void }) {
   const form = useForm({
     initial: { reason: "" },
@@ -55,9 +51,9 @@ function ReverseDialog({ tenant, currency, entry, kind, onClose }: Props & { onC
 
 /** Says that an entry is reversed, or lets staff reverse it. */
 export function Reversal(props: Props): ReactNode {
-  const { reversed, kind, reason } = props.entry;
+  const { reversed, reversible } = props.entry;
   const [isOpen, setOpen] = useState(false);
-  const isReversible = useManages(props.tenant) && KINDS.includes(kind) && !FINAL.test(reason);
+  const isReversible = useManages(props.tenant) && reversible;
   return (
     <>
       {reversed && <StatusBadge>{t("Reversed")}</StatusBadge>}

@@ -165,7 +165,7 @@ pub(super) fn book_credit_note(
             "a charge of invoice {invoice} was just refunded; try again"
         )));
     }
-    let left = state.billing.creditable(&state.common, &known);
+    let left = state.billing.creditable_for(&state.common, &known, &files.reversed);
     if left <= Money(0) && !legacy::predates_dates(state) {
         let why = reason!(OutOfRange, "cannot be credited, because nothing is left of invoice {invoice}");
         return Err(invalid("amount", why));

@@ -76,6 +76,8 @@ crate::before_version! { 7:
     pub(super) fn shares_no_terms;
     /// A terminated tenant pays for the plans and numbers that an apply file gives it again.
     pub(super) fn bills_terminated_tenants;
+    /// No line of a month without a positive total can be credited.
+    pub(super) fn credits_no_negative_month;
 }
 
 /// Before 6, an account cannot open with more debt than its credit limit, as an exported one may have.

@@ -8,7 +8,7 @@ use tandem_encoding::Record;
 use crate::apply::ApplyStep;
 use crate::billing::currency::minor_unit;
 use crate::billing::money::Money;
-use crate::billing::{Billing, Day, InvoiceFiles, legacy};
+use crate::billing::{Billing, Day, InvoiceFiles, ReversedLine, ReversedSubject, legacy};
 use crate::bounds::DAY_MS;
 use crate::commerce::{Commerce, CommerceEvent};
 use crate::config::{Common, Invoice};
@@ -71,7 +71,7 @@ impl Billing {
             Some(unpaid) if unpaid.due < common.time => PaymentStatus::Overdue,
             Some(_) => PaymentStatus::Open,
             None if self.written_off.contains_key(&invoice.number) => PaymentStatus::WrittenOff,
-            None if credited > Money(0) && credited >= total => PaymentStatus::Credited,
+            None if total > Money(0) && credited >= total => PaymentStatus::Credited,
             None if invoice.due.is_some() && (total >= Money(0) || invoice.carried > Money(0)) => {
                 PaymentStatus::Paid
             }
@@ -88,6 +88,17 @@ impl Billing {
             .minus(self.cancelled(common, invoice))
             .minus(refunded)
             .max(Money(0))
+    }
+
+    /// Like [`Billing::creditable`], for a credit note that names these lines. Refunds of earlier charges can outweigh a
+    /// month's fees, and then only their own lines limit the credit for them.
+    pub fn creditable_for(&self, common: &Common, invoice: &Invoice, lines: &[ReversedLine]) -> Money {
+        let has_only_fees =
+            !lines.is_empty() && lines.iter().all(|line| line.subject == ReversedSubject::Other);
+        let is_outweighed = invoice.total <= Money(0)
+            && invoice.corrects.is_empty()
+            && !legacy::credits_no_negative_month(common);
+        if has_only_fees && is_outweighed { Money(i64::MAX) } else { self.creditable(common, invoice) }
     }
 
     pub(super) fn cancelled(&self, common: &Common, invoice: &Invoice) -> Money {
@@ -398,7 +409,13 @@ impl Billing {
 
     /// The part of an invoice, and of the debt that it carries, that needs money.
     fn collectable(&self, common: &Common, invoice: &Invoice) -> Money {
-        invoice.total.max(Money(0)).plus(invoice.carried).minus(self.cancelled(common, invoice))
+        let uncounted = if invoice.total > Money(0) { Money(0) } else { common.credited(&invoice.number) };
+        invoice
+            .total
+            .max(Money(0))
+            .plus(invoice.carried)
+            .minus(self.cancelled(common, invoice))
+            .plus(uncounted)
     }
 
     fn add_written_off(&mut self, invoice: &str, amount: Money) {

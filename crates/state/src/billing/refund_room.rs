@@ -119,7 +119,8 @@ impl Billing {
     /// The amount by which credit notes and refunds together have returned more than an invoice has charged. Each
     /// refund can be rounded, so a few cents do not count.
     pub(super) fn overcorrection(&self, common: &Common, invoice: &Invoice) -> Option<Money> {
-        let credited = Some(common.credited(&invoice.number)).filter(|sum| *sum > Money(0))?;
+        let credited = Some(common.credited(&invoice.number))
+            .filter(|sum| *sum > Money(0) && invoice.total > Money(0))?;
         let excess = credited.plus(self.refunded(invoice)).minus(invoice.total).rounded(&invoice.currency);
         (excess.0 > 5 * minor_unit(&invoice.currency).0).then_some(excess)
     }

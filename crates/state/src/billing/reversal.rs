@@ -7,12 +7,13 @@ use tandem_callflow::reason;
 use super::ledger::Facts;
 use super::money::Money;
 use super::{
-    Billing, Booking, Books, ChargeKind, Creditor, EntryKind, LedgerEntry, NewEntry, ReversedSubject, legacy,
+    Billing, Booking, Books, ChargeKind, Creditor, EntryKind, LedgerEntry, NewEntry, ReversedSubject, Tax,
+    TaxSum, Treatment, legacy,
 };
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_non_blank_len, truncate};
 use crate::commerce::payment::undo::{cancel_refund, cancel_transfer};
-use crate::config::{Common, Invoice};
+use crate::config::{Common, Invoice, Pricing};
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
@@ -39,6 +40,25 @@ fn payment_of(state: &State, one: &LedgerEntry) -> Option<u64> {
 
 fn refuse<T>(why: tandem_callflow::Reason) -> Result<T, Refusal> {
     Err(Refusal::Conflict(why))
+}
+
+impl LedgerEntry {
+    /// Whether staff can reverse an entry of this sort. What has happened since can still rule it out.
+    pub fn is_reversible(&self) -> bool {
+        let is_by_card = || {
+            ["card payment ", "dispute of payment "].iter().any(|start| self.entry.reason.starts_with(start))
+        };
+        self.booking.as_ref().is_none_or(|booking| booking.reverses.is_none() && booking.gateway.is_empty())
+            && match self.entry.kind {
+                EntryKind::TopUp => !is_by_card(),
+                EntryKind::PaymentReversal => !is_by_card() && self.entry.amount < Money(0),
+                EntryKind::CreditNote => self.entry.amount > Money(0),
+                kind => matches!(
+                    kind,
+                    EntryKind::Adjustment | EntryKind::WriteOff | EntryKind::Charge | EntryKind::Refund
+                ),
+            }
+    }
 }
 
 pub(super) fn reverse(
@@ -117,6 +137,9 @@ pub(super) fn reverse(
                 state.use_refund(step, tenant);
             }
         }
+        (EntryKind::CreditNote, _) if is_credit => {
+            billing.charge_again(common, step, &booking.invoice, tenant)?
+        }
         _ => {
             return refuse(reason!(
                 WrongState,
@@ -175,6 +198,66 @@ impl Billing {
         let present = common.invoice_settings(one.tenant).map_or("", |settings| settings.issuer.as_str());
         let treatment = (issuer == present || is_waiting).then(|| Arc::clone(&booking.treatment));
         Ok(Facts { treatment, product: booking.product, reverses: Some(one.number), ..Facts::default() })
+    }
+
+    /// An issued credit note stays, so its reversal charges each of its parts again, on the next invoice.
+    fn charge_again(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        number: &str,
+        tenant: TenantId,
+    ) -> Result<(), Refusal> {
+        let present = self.accounts.get(&tenant).and_then(|account| account.books.treatment.clone());
+        let Some((note, present)) = common.find::<Invoice>(TenantId::PROVIDER, number).zip(present) else {
+            return refuse(reason!(
+                WrongState,
+                "an earlier release has issued the credit note; enter a charge instead"
+            ));
+        };
+        let is_replacement =
+            |one: &Invoice| one.replaces.as_ref().is_some_and(|replaced| replaced.invoice == note.corrects);
+        if common.invoices_of(tenant).any(is_replacement) {
+            return refuse(reason!(
+                WrongState,
+                "invoice {} was issued again, so nothing is to be charged",
+                note.corrects
+            ));
+        } else if note.parts.is_empty() || note.issuer != present.issuer {
+            return refuse(reason!(
+                WrongState,
+                "credit note {number} is of an earlier issuer or release; enter a charge instead"
+            ));
+        }
+        // The note does not say which of several taxes each part has had. The present settings then decide that.
+        let rates = note.taxes.iter().filter(|row| !row.percent.is_zero());
+        let tax = |row: &TaxSum| Tax {
+            name: row.name.clone(),
+            percent: row.percent,
+            on: Vec::new(),
+            place: row.place.clone(),
+        };
+        let own = note.taxes.first().filter(|_| note.taxes.iter().all(|row| row.net == note.net()));
+        let own = own.map(|row| Treatment {
+            category: row.category,
+            taxes: rates.map(tax).collect(),
+            ..Treatment::clone(&present)
+        });
+        let treatment = Arc::new(Treatment {
+            pricing: Pricing::Net,
+            ..own.unwrap_or_else(|| Treatment::clone(&present))
+        });
+        for part in &note.parts {
+            let entry =
+                NewEntry::of(EntryKind::Charge, part.net, format!("Reversal of credit note {number}"));
+            let facts = Facts {
+                treatment: Some(Arc::clone(&treatment)),
+                product: Some(part.product),
+                ..Facts::default()
+            };
+            self.post(common, step, tenant, entry, facts);
+        }
+        Ok(())
     }
 
     /// A refund that is reversed no longer counts against the invoice of its call.

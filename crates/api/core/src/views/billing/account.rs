@@ -127,12 +127,16 @@ pub struct LedgerEntryView {
     /// Reversed. Staff have reversed the entry, or a payment has reversed the write-off.
     #[serde(default)]
     pub reversed: bool,
+    /// Reversible. Staff can reverse an entry of this sort, unless it is reversed already.
+    #[serde(default)]
+    pub reversible: bool,
 }
 
 impl LedgerEntryView {
     pub fn of(state: &State, entry: &LedgerEntry) -> LedgerEntryView {
         let reversed =
             state.billing.accounts().get(&entry.tenant).is_some_and(|one| one.books.is_reversed(entry));
+        let reversible = entry.is_reversible();
         let LedgerEntry { tenant, number, at, entry, balance, author, booking } = entry;
         let named = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
         let booking = booking.as_deref();
@@ -148,6 +152,7 @@ impl LedgerEntryView {
             author: principal(state, author),
             reason: entry.reason.clone(),
             reversed,
+            reversible,
             issuer: booking.and_then(|booking| named(&booking.treatment.issuer)),
             invoice: booking.and_then(|booking| named(&booking.invoice)),
             tax_percent: taxed.map(|(treatment, product)| treatment.percent_on(product).to_string()),

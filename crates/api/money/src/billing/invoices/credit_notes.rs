@@ -137,7 +137,7 @@ async fn draft(
         );
         let note = rest.credit_lines(&named, &body.reason).map_err(|why| Problem::invalid("lines", why))?;
         let total = note.statement.total.value().negated();
-        if total > most {
+        if total > view.billing.creditable_for(&view, &invoice, &note.facts.reversed) {
             let why = format!("the lines come to {total} with tax, but only {most} is left of the invoice");
             return Err(Problem::invalid("lines", why));
         }

@@ -183,3 +183,42 @@ fn a_reversed_refund_leaves_all_of_its_invoice_to_credit() {
     provider.issue(0, provider.remainder(0).credit(money("12"), "x"));
     assert_eq!((provider.balance(), provider.status(0)), ("0.00".to_owned(), PaymentStatus::Credited));
 }
+
+#[test]
+fn a_reversed_credit_note_is_charged_again_with_its_own_tax() {
+    for pricing in ["net", "gross"] {
+        let mut provider = Provider::open(7, taxed("20", pricing));
+        provider.call("60");
+        provider.bill_at("02-01T00");
+        let owed = provider.balance();
+        provider.issue(0, provider.remainder(0).credit(money("12"), "wrong customer"));
+        provider.put("acme", taxed("5", pricing), json!({}));
+        let note =
+            provider.ledger.entries(ACME).iter().find(|one| one.entry.kind == EntryKind::CreditNote).unwrap();
+        assert!(note.is_reversible());
+        let reverse = Action::Ledger(ACME, LedgerAction::Reverse(Box::new(note.clone()), "mistake".into()));
+        provider.run(reverse.clone());
+        assert!(provider.try_run(reverse).is_err());
+        provider.bill_at("03-01T00");
+        assert_eq!(
+            (provider.taxes(1), provider.balance()),
+            (vec!["Tax, 20 % of 10.00: 2.00".to_owned()], owed)
+        );
+    }
+}
+
+#[test]
+fn the_fees_of_a_month_with_a_negative_total_can_be_credited_once() {
+    let mut provider = Provider::open(7, json!({"plans": ["basic"], "invoices": {"issuer": "us"}}));
+    provider.call("50");
+    provider.bill_at("02-01T00");
+    provider.rerate("50");
+    provider.bill_at("03-01T00");
+    let fee = [crate::invoice::NamedLine { line: 1, amount: None }];
+    provider.issue(1, provider.remainder(1).credit_lines(&fee, "outage").unwrap());
+    assert_eq!(
+        (provider.totals().join(" "), provider.balance()),
+        ("81.00 -19.00".to_owned(), "-31.00".to_owned())
+    );
+    assert!(provider.remainder(1).credit_lines(&fee, "again").is_err());
+}
