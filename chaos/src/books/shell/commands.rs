@@ -32,6 +32,7 @@ macro_rules! commands {
 // reserves credit as `Checkpoint` does, and `ConfigureIf` and `Trash` make the changes of `Configure`. An SMS `Receipt`
 // and `Expire` refund a message as `Report` does, and `Stream` is rated as a call. `Survival` has its own simulation,
 // and `InvoiceNow`, `GiveNotice` and `Reissue` are in the random years of contracts, in `tandem-billing`.
+// `Debit` and `Collection` book through the code of `ReportPayment`, and have tests of their own.
 commands! {
     Command {
         generated: RaiseApplyVersion Configure CreateCall Checkpoint EndCall Salvage PostEntry OpenPeriods Rerate;
@@ -43,14 +44,14 @@ commands! {
     }
     Action {
         generated: SignUp BillMonths Review BackfillInvoices Bank CloseBooks;
-        others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault SaveImportMap;
+        others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault SaveImportMap Collection;
     }
     TenantAction {
         generated: PlaceOrder CancelOrder ReportDelivery SubmitPort UpdatePort StartPayment ReportPayment
             RefundPayment SetPaymentSettings SetStanding IssueCreditNote CancelNextPlan;
         others: CreatePort EditPort AddPortDocument CommentOnPort CancelPort CancelPayment RemoveCard LiftProbation
             PostponeDunning SetFrozen Take ShipOrder SetDeliveryAddress AddPortRequirements Cutover GiveNotice
-            WithdrawNotice Reissue;
+            WithdrawNotice Reissue Debit;
     }
     LedgerAction {
         generated: Charge WriteOff RefundCall Reverse;

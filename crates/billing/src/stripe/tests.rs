@@ -30,6 +30,8 @@ fn payment(method: PaymentMethod) -> Payment {
         booked_on: None,
         statement_line: String::new(),
         refunds_on_statement: Money(0),
+        returned_twice: Money(0),
+        debit: None,
     }
 }
 
