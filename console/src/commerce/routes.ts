@@ -1,6 +1,6 @@
 import { ArrowRightLeft, Boxes, CreditCard, Hash, Landmark, Send, ShoppingBag } from "lucide-react";
 import { Banknote, BookOpen, Building2, PackageCheck, ShoppingCart, Tags, Truck, UserPlus } from "lucide-react";
-import type { LucideIcon } from "lucide-react";
+import { type LucideIcon, Percent } from "lucide-react";
 import { lazy } from "react";
 import type { Operation } from "../api";
 import { t } from "../i18n";
@@ -59,6 +59,10 @@ export const routes: PageRoute[] = [
   {
     ...page("/payment-settings", "GET /v1/payment-gateways", () => import("./payments/PaymentSettings")),
     ...entry("sales", 60, t("Payment settings"), Landmark),
+  },
+  {
+    ...page("/tax-rules", "GET /v1/tax-rules", () => import("./payments/TaxRules")),
+    ...entry("sales", 65, t("Tax rules"), Percent),
   },
   {
     ...page("/inventory", "GET /v1/inventory", () => import("./numbers/Inventory")),

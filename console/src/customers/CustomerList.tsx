@@ -11,12 +11,14 @@ import {
   PageTabs,
   StatusBadge,
   formatAmount,
+  formatDate,
   formatNumber,
   humanize,
   tenantPath,
 } from "../kit";
 import { labelOf, tenantName } from "../kit/names";
 import { May } from "../kit/rights";
+import { Detail } from "../shop/Detail";
 import { type Customer, balanceTone, usePlanTitle } from "./account";
 import { BLOCK_COLUMNS } from "./blocks";
 import { StandingBadge } from "./standing/StandingBadge";
@@ -29,6 +31,8 @@ const newCustomer = (
   </May>
 );
 
+const dayText = (day?: string | null) => formatDate(day, "UTC");
+
 function Status(props: { customer: Customer; account?: Schemas["AccountView"]; isBlocked?: boolean }) {
   const { customer, account, isBlocked } = props;
   const tone = account && balanceTone(account, customer);
@@ -37,6 +41,9 @@ function Status(props: { customer: Customer; account?: Schemas["AccountView"]; i
     <Group gap={4}>
       {customer.staged && <StatusBadge tone="info">{t("Staged")}</StatusBadge>}
       {standing !== "active" && <StandingBadge standing={standing} />}
+      {account?.last_day && (
+        <StatusBadge tone="warning">{t("Ends on {date}", { date: dayText(account.last_day) })}</StatusBadge>
+      )}
       {isBlocked && <StatusBadge tone="bad">{t("Fraud block")}</StatusBadge>}
       {tone && <StatusBadge tone={tone}>{tone === "bad" ? t("No credit") : t("Low balance")}</StatusBadge>}
       {!customer.account && <StatusBadge>{t("Not charged")}</StatusBadge>}
@@ -118,6 +125,13 @@ const STANDINGS = ["active", "restricted", "suspended", "terminated"].map((value
   label: humanize(value),
 }));
 
+const customerCell = ({ tenant, customer_number: number }: Schemas["BalanceView"]) => (
+  <>
+    {tenantName(tenant)}
+    <Detail>{number}</Detail>
+  </>
+);
+
 const Balances = () => (
   <DataTable
     id="balances"
@@ -129,12 +143,13 @@ const Balances = () => (
     rowKey={(account) => account.tenant}
     rowHref={(account) => tenantPath(account.tenant)}
     columns={[
-      { header: t("Customer"), sort: "tenant", cell: (account) => tenantName(account.tenant) },
+      { header: t("Customer"), sort: "tenant", cell: customerCell },
       {
         header: t("Standing"),
         sort: "standing",
         cell: (account) => <StandingBadge standing={account.standing ?? "active"} />,
       },
+      { header: t("Last day"), sort: "last_day", secondary: true, cell: (account) => dayText(account.last_day) },
       { header: t("Rate deck"), sort: "rate_deck", secondary: true, cell: (account) => account.rate_deck },
       ...AMOUNTS.map(([header, field]) => ({
         header,

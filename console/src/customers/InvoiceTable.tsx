@@ -1,7 +1,7 @@
 // The invoices of one customer, or of all.
 
 import { FileText } from "lucide-react";
-import type { ReactNode } from "react";
+import { type ReactNode, Suspense, lazy } from "react";
 import { useAll, useAllows, useGet } from "../api";
 import { locale, t } from "../i18n";
 import { DataTable, TextLink, formatAmount, formatDate, tenantPath } from "../kit";
@@ -13,6 +13,8 @@ import { isPositive } from "../shop/money";
 import { INVOICE_STATES, StateBadge, stateOptions } from "../shop/states";
 import { InvoiceNowButton } from "./InvoiceNowButton";
 
+const AccountStatement = lazy(() => import("./contract/AccountStatement"));
+
 /** The middle of the period is in the invoiced month in every time zone. */
 export const monthOf = ({ from, until }: Pick<Invoice, "from" | "until">) =>
   new Date((Date.parse(from) + Date.parse(until)) / 2).toLocaleDateString(locale, {
@@ -20,11 +22,14 @@ export const monthOf = ({ from, until }: Pick<Invoice, "from" | "until">) =>
     year: "numeric",
   });
 
-const title = ({ tenant, number, kind, corrects, fault }: Invoice) => (
+export const replacesText = (number?: string | null) => number && t("Replaces {number}", { number });
+
+const title = ({ tenant, number, kind, corrects, replaces, fault }: Invoice) => (
   <>
     <TextLink href={tenantPath(tenant, "invoices", number)}>{number}</TextLink>
     <Detail>{corrects && t("Credit note for {corrects}", { corrects })}</Detail>
     <Detail>{kind === "credit_note" && !corrects && t("Credit note")}</Detail>
+    <Detail>{replacesText(replaces)}</Detail>
     <Detail>{fault && t("This invoice is wrong: {fault}", { fault })}</Detail>
   </>
 );
@@ -78,10 +83,19 @@ interface InvoiceTableProps {
   period?: { since?: string; until?: string };
   /** Offers an invoice before the month's end. */
   canIssue?: boolean;
+  /** Offers a statement of account. */
+  hasAccount?: boolean;
 }
 
-export function InvoiceTable({ tenant, whyEmpty, period, canIssue }: InvoiceTableProps) {
+export function InvoiceTable({ tenant, whyEmpty, period, canIssue, hasAccount }: InvoiceTableProps) {
   const settings = useGet(PAYMENT_SETTINGS, { path: { tenant: tenant ?? "" }, enabled: Boolean(tenant), live: false });
+  const hasStatement = useAllows("GET /v1/tenants/{tenant}/statement") && hasAccount;
+  const toolbar = tenant && (canIssue || hasStatement) && (
+    <>
+      {canIssue && <InvoiceNowButton tenant={tenant} />}
+      <Suspense>{hasStatement && <AccountStatement tenant={tenant} />}</Suspense>
+    </>
+  );
   return (
     <DataTable
       id="invoices"
@@ -89,7 +103,7 @@ export function InvoiceTable({ tenant, whyEmpty, period, canIssue }: InvoiceTabl
       label={t("Invoices")}
       search={tenant ? false : t("Customer or invoice number")}
       filters={[{ field: "status", label: t("Status"), options: stateOptions(INVOICE_STATES) }]}
-      toolbar={canIssue && tenant && <InvoiceNowButton tenant={tenant} />}
+      toolbar={toolbar}
       query={period}
       defaultSort="-made"
       rowKey={(invoice) => invoice.number}

@@ -8,7 +8,8 @@ const SELF_CONTAINED = `
   crm/connections/ system/settings/ sms/ pbx/hours/ pbx/codes/FeatureCodesPage pbx/extensions/BulkChange
   calls/refusals pbx/AllowedNetworks pbx/phones/MobileApp pbx/phones/Lines pbx/codes/features phone-tests/
   shell/purposes/ shell/tasks/ shell/SettingsPage customers/contract/ customers/settings/
-  customers/InvoiceNowButton customers/page/reversal shop/terms shop/billing/DirectDebit
+  customers/InvoiceNowButton customers/page/reversal shop/terms customers/InvoiceTable shop/billing/InvoiceActions
+  shop/billing/DirectDebit
 `
   .trim()
   .split(/\s+/);

@@ -1,8 +1,8 @@
-// The wording of fees in advance, coming prices and discounts.
+// The wording of fees in advance, minimum terms, bundles of minutes, coming prices and discounts.
 
 import type { Schemas } from "../api";
-import { t } from "../i18n";
-import { formatAmount, formatDate, formatNumber } from "../kit";
+import { t, uncapitalize } from "../i18n";
+import { formatAmount, formatDate, formatNumber, humanize } from "../kit";
 import { isPositive } from "./money";
 
 const FEES: Partial<Record<Schemas["ChargeKind"], string>> = {
@@ -11,6 +11,8 @@ const FEES: Partial<Record<Schemas["ChargeKind"], string>> = {
   number: t("Numbers"),
   addon: t("Add-ons"),
 };
+
+const PREFIXES_SHOWN = 12;
 
 const dayOf = (date: string) => formatDate(date, "UTC");
 
@@ -24,6 +26,52 @@ export const advanceTextOf = ({ charged, period_months }: Schemas["Plan"] | Sche
 
 export const chargedUntilText = (date?: string | null): string =>
   date ? t("Charged until {date}", { date: dayOf(date) }) : "";
+
+export const minimumUntilText = (date?: string | null): string =>
+  date ? t("Minimum term until {date}", { date: dayOf(date) }) : "";
+
+/** No change of plan shortens a term. */
+export const carriedTermText = (date?: string | null): string =>
+  date ? t("Your present minimum term still runs until {date}", { date: dayOf(date) }) : "";
+
+/** When a plan is charged, and how it ends. */
+export function commitmentTexts(terms: Schemas["PlanTermsView"]): string[] {
+  const { months_in_advance: advance, minimum_months: months = 0, notice_days: days } = terms;
+  return [
+    advanceText(advance),
+    months > 0 ? t("Minimum term of {months, plural, one {# month} other {# months}}", { months }) : "",
+    typeof days === "number"
+      ? t("{days, plural, =0 {No notice period} one {Notice period of # day} other {Notice period of # days}}", {
+          days,
+        })
+      : "",
+  ].filter(Boolean);
+}
+
+export function bundleText({ minutes, per, classes = [], prefixes = [] }: Schemas["MinuteBundle"]): string {
+  const kinds = classes.length + prefixes.length > 0 ? classes : ["domestic"];
+  const more = prefixes.length - PREFIXES_SHOWN;
+  const covered = [
+    kinds.map((kind) => uncapitalize(humanize(kind))).join(", "),
+    prefixes.slice(0, PREFIXES_SHOWN).join(", ") + (more > 0 ? ` ${t("and {count} more", { count: more })}` : ""),
+  ];
+  const size =
+    per === "extension"
+      ? t("{minutes, plural, one {# minute} other {# minutes}} a month per extension", { minutes })
+      : t("{minutes, plural, one {# minute} other {# minutes}} a month", { minutes });
+  return `${size} (${covered.filter(Boolean).join(": ")})`;
+}
+
+/** All that a customer must know of a plan's terms before it orders. */
+export const termTexts = (terms: Schemas["PlanTermsView"]): string[] => [
+  ...commitmentTexts(terms),
+  ...(terms.minute_bundles ?? []).map(bundleText),
+];
+
+export function bundleUseText({ name, seconds, used_s: used }: Schemas["BundleView"]): string {
+  const [part, whole] = [formatNumber(used / 60), formatNumber(seconds / 60)];
+  return t("Bundle {name}: {part} of {whole} minutes used this month", { name, part, whole });
+}
 
 export function comingPriceText(price: Schemas["ComingPriceView"], title: string, currency: string): string {
   const [date, amount] = [dayOf(price.from), formatAmount(price.monthly, currency)];

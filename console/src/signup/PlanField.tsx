@@ -3,6 +3,7 @@ import { Check } from "lucide-react";
 import { rich, t } from "../i18n";
 import { formatAmount, useField } from "../kit";
 import { featureLabel } from "../shop/features";
+import { bundleText, commitmentTexts } from "../shop/terms";
 import classes from "./signup.module.css";
 import type { Offer, Plan } from "./visitor";
 
@@ -18,6 +19,7 @@ function benefits(plan: Plan, currency: string): string[] {
           included: plan.included_extensions,
         })
       : t("No fee per extension"),
+    ...(plan.minute_bundles ?? []).map(bundleText),
     plan.free_minutes > 0 &&
       t("{count, plural, one {# free minute} other {# free minutes}} a month", { count: plan.free_minutes }),
     ...plan.features.map(featureLabel),
@@ -40,6 +42,11 @@ function PlanCard({ plan, offer }: { plan: Plan; offer: Offer }) {
           ),
         })}
         {offer.added_tax_percent && t(", plus tax")}
+        {commitmentTexts(plan).map((term) => (
+          <Text key={term} span inherit display="block">
+            {term}
+          </Text>
+        ))}
       </Text>
       {plan.description && (
         <Text size="sm" c="dimmed" mb={4}>

@@ -5,6 +5,7 @@ import type { ReactNode } from "react";
 import type { Schemas } from "../api";
 import { t } from "../i18n";
 import { ErrorAlert, formatAmount, formatPhone } from "../kit";
+import { termTexts } from "../shop/terms";
 import classes from "./signup.module.css";
 import { type Offer, useAnswer } from "./visitor";
 
@@ -75,14 +76,19 @@ function probation({ probation_days: days, probation_daily_spend: spend, currenc
 
 export function Summary({ offer, plan, number }: Choice & { offer: Offer }) {
   const quote = useQuote({ plan, number });
+  const chosen = offer.plans.find(({ name }) => name === plan);
+  const terms = chosen ? termTexts(chosen) : [];
   return (
     <Card component="section" aria-label={t("Your order")} className={classes.summary}>
       <Stack gap="xs">
         <Title order={2} mb={4}>
           {t("Your order")}
         </Title>
-        {offer.plans.length > 0 && (
-          <Line label={t("Plan")}>{offer.plans.find(({ name }) => name === plan)?.title ?? t("Not chosen")}</Line>
+        {offer.plans.length > 0 && <Line label={t("Plan")}>{chosen?.title ?? t("Not chosen")}</Line>}
+        {terms.length > 0 && (
+          <Text size="xs" c="dimmed">
+            {terms.join(" · ")}
+          </Text>
         )}
         <Line label={t("Number")}>{number ? formatPhone(number) : t("Not chosen")}</Line>
         {quote.data && <Amounts offer={offer} quote={quote.data} />}

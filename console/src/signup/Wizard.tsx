@@ -101,8 +101,10 @@ export function Wizard({ offer }: { offer: Offer }) {
       </Frame>
     );
   }
+  // A customer cannot change a plan freely within its minimum term.
+  const isBinding = step === "plan" && offer.plans.some((plan) => plan.minimum_months);
   return (
-    <Frame {...frame} {...TEXTS[step]}>
+    <Frame {...frame} title={TEXTS[step].title} description={!isBinding && TEXTS[step].description}>
       <Form form={form} submitLabel={false}>
         {step === "plan" && <PlanField offer={offer} />}
         {step === "number" && <NumberField offer={offer} />}

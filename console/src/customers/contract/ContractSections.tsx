@@ -1,12 +1,12 @@
-// The discounts and agreed prices in `account` of the surrounding form.
+// The discounts, agreed prices and minimum terms in `account` of the surrounding form.
 
 import { Box } from "@mantine/core";
 import type { ReactNode } from "react";
 import { type Schemas, isProvider, useSession } from "../../api";
 import { t } from "../../i18n";
-import { type FormErrors, MultiSelectField, SearchSelect, Section, TextField, useField } from "../../kit";
+import { type FormErrors, MultiSelectField, SearchSelect, Section, SelectField, TextField, useField } from "../../kit";
 import { RowsField } from "../../kit/form/RowsField";
-import { useCatalog } from "../../shop/catalog";
+import { useCatalog, useSubscriptions } from "../../shop/catalog";
 import { type Customer, useOffers } from "../account";
 import { CHARGE_KINDS } from "../fields/TaxFields";
 import { PriceInputs, priceErrors } from "./PriceInputs";
@@ -15,6 +15,7 @@ type AgreedPrice = Schemas["AgreedPrice"];
 
 const DISCOUNTS_MAX = 16;
 const PRICES_MAX = 64;
+const TERMS_MAX = 64;
 const FEES = CHARGE_KINDS.filter(({ value }) => ["plan", "extensions", "number", "addon"].includes(value));
 
 /** A plan and a product can have the same name. */
@@ -36,6 +37,10 @@ export function contractErrors(account: Customer["account"]): FormErrors {
     errors[`${path}.plan`] = itemOf(price)
       ? isRepeated && t("This item has a price already.")
       : t("Choose a plan or a product.");
+  }
+  for (const [index, { plan }] of (account?.minimum_terms ?? []).entries()) {
+    const isRepeated = account?.minimum_terms?.findIndex((other) => other.plan === plan) !== index;
+    errors[`account.minimum_terms.${index}.plan`] = isRepeated && t("This plan has a minimum term already.");
   }
   return errors;
 }
@@ -79,6 +84,22 @@ function AgreedPriceFields({ path, currency }: { path: string; currency?: string
   );
 }
 
+function MinimumTermFields({ path, currency }: { path: string; currency?: string }) {
+  const chosen = useField<Schemas["MinimumTerm"]>(path).value?.plan;
+  const held = useSubscriptions().data?.items.filter(({ kind, customer }) => kind === "plan" && !customer) ?? [];
+  const titles = new Map([...held, ...useOffers(currency).plans].map(({ name = "", title }) => [name, title]));
+  if (chosen && !titles.has(chosen)) titles.set(chosen, chosen);
+  const options = [...titles].map(([value, title]) => ({ value, label: title || value }));
+  return (
+    <>
+      <Box flex="1 1 200px">
+        <SelectField name={`${path}.plan`} label={t("Plan")} options={options} required />
+      </Box>
+      <TextField name={`${path}.until`} type="date" label={t("Last day")} max="2099-12-31" required w={160} />
+    </>
+  );
+}
+
 /** A customer sees only the terms that it has. */
 export function ContractSections({ customer: { account, currency } }: { customer: Customer }): ReactNode {
   const isStaff = isProvider(useSession());
@@ -114,6 +135,21 @@ export function ContractSections({ customer: { account, currency } }: { customer
             blank={{}}
             max={PRICES_MAX}
             fields={(path) => <AgreedPriceFields {...{ path, currency }} />}
+          />
+        </Section>
+      )}
+      {(isStaff || Boolean(account?.minimum_terms?.length)) && (
+        <Section
+          title={t("Minimum terms")}
+          description={t("Each replaces the term that began with the plan. A day in the past releases the customer.")}
+        >
+          <RowsField
+            name="account.minimum_terms"
+            label={t("Minimum term")}
+            addLabel={t("Add minimum term")}
+            blank={{ plan: account?.plans?.[0] }}
+            max={TERMS_MAX}
+            fields={(path) => <MinimumTermFields {...{ path, currency }} />}
           />
         </Section>
       )}

@@ -6,7 +6,7 @@ import { t } from "../../i18n";
 import { Loaded, Page, SimpleTable, formatAmount, formatNumber, tenantPath, useParam, useUrlState } from "../../kit";
 import { InvoiceActions } from "../../shop/billing/InvoiceActions";
 import { Detail } from "../../shop/Detail";
-import { monthOf } from "../InvoiceTable";
+import { monthOf, replacesText } from "../InvoiceTable";
 import { LineCalls } from "./LineCalls";
 
 type Line = Schemas["InvoiceLine"];
@@ -57,10 +57,15 @@ export default function InvoicePage() {
   const [tenant, number] = [useTenant(), useParam("number")];
   const query = useGet("/v1/tenants/{tenant}/invoices/{number}", { path: { tenant, number }, live: false });
   const invoice = query.data;
+  const facts = invoice && [
+    monthOf(invoice),
+    `${t("Total")}: ${formatAmount(invoice.total, invoice.currency)}`,
+    replacesText(invoice.replaces),
+  ];
   return (
     <Page
       title={`${invoice?.kind === "credit_note" ? t("Credit note") : t("Invoice")} ${number}`}
-      description={invoice && `${monthOf(invoice)} · ${t("Total")}: ${formatAmount(invoice.total, invoice.currency)}`}
+      description={facts?.filter(Boolean).join(" · ")}
       breadcrumbs={[{ label: t("Invoices"), href: `${tenantPath(tenant)}?tab=invoices` }]}
       actions={invoice && <InvoiceActions invoice={invoice} />}
     >

@@ -23,6 +23,8 @@ import { Shares } from "./Shares";
 const Usage = lazy(() => import("./Usage").then((module) => ({ default: module.Usage })));
 const SetupCard = lazy(() => import("../../setup/SetupCard"));
 const PhoneStats = lazy(() => import("./PhoneStats"));
+const TerminationCard = lazy(() => import("../contract/TerminationCard"));
+const LastDayNotice = lazy(() => import("../contract/LastDayNotice"));
 const ArchiveCard = lazy(() => import("../../migration/ArchiveCard"));
 const MoveNotice = lazy(() => import("../../migration/MoveNotice"));
 
@@ -128,16 +130,19 @@ function Content({ customer, account }: { customer: Customer; account?: Account 
       {manages && standing && (
         <StandingCard tenant={tenant} view={standing} isInvoiced={!!customer.account?.invoices} />
       )}
+      <Suspense>{account && (manages || account.last_day) && <TerminationCard tenant={tenant} />}</Suspense>
       <Suspense>{may("GET /v1/tenants/{tenant}/archive") && <ArchiveCard tenant={tenant} />}</Suspense>
     </>
   );
   const canIssue = manages && Boolean(customer.account?.invoices);
-  const invoices = <InvoiceTable {...{ tenant, canIssue }} whyEmpty={<WhyNoInvoice customer={customer} />} />;
+  const whyEmpty = <WhyNoInvoice customer={customer} />;
+  const invoices = <InvoiceTable {...{ tenant, canIssue, whyEmpty }} hasAccount={Boolean(customer.account)} />;
   return (
     <>
       <Suspense>{may("GET /v1/tenant-moves") && <MoveNotice tenant={tenant} />}</Suspense>
       <Figures customer={customer} account={account} />
       {standing && <StandingNotice tenant={tenant} view={standing} />}
+      <Suspense>{account?.last_day && <LastDayNotice tenant={tenant} day={account.last_day} />}</Suspense>
       <Notices customer={customer} account={account} />
       <PageTabs
         tabs={[

@@ -6,6 +6,7 @@ import { SelectField, SwitchField, useForm } from "../../kit";
 import { CLASS_OPTIONS, type Plan, amountErrors, nameError, useOffers } from "../account";
 import { ChargedFields } from "../contract/ChargedFields";
 import { DatedPrices, datedPriceErrors, inDateOrder } from "../contract/DatedPrices";
+import { BundleFields, TermFields, termErrors } from "../contract/TermFields";
 import { useOwnPrefix } from "../ownPrefix";
 import { FEATURES } from "../planFeatures";
 
@@ -16,16 +17,20 @@ export const NEW_PLAN: Plan = { free_classes: ["domestic"] };
 export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void }) {
   const isNew = plan.name === undefined;
   const prefix = useOwnPrefix();
+  const saved = useCurrent("/v1/plans/{key}", { key: plan.name }, plan);
   const form = useForm({
-    initial: useCurrent("/v1/plans/{key}", { key: plan.name }, plan),
+    initial: saved,
     validate: (values) => ({
       name: isNew && nameError(values.name),
       ...amountErrors(values, "monthly", "per_extension", "reseller_monthly", "reseller_per_extension"),
       ...datedPriceErrors(values),
+      ...termErrors(values, saved),
     }),
     onSubmit: (values) => {
       const name = `${isNew ? prefix : ""}${values.name ?? ""}`;
-      const body = { ...values, name, prices: inDateOrder(values.prices) };
+      // The server keeps a term that is omitted, so an emptied one is sent as 0.
+      const months = values.minimum_months ?? (saved.minimum_months ? 0 : undefined);
+      const body = { ...values, name, minimum_months: months, prices: inDateOrder(values.prices) };
       return (isNew ? api.create : api.put)("/v1/plans/{key}", { path: { key: name }, body });
     },
     success: t("Plan saved"),
@@ -60,6 +65,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
         <MoneyField name="per_extension" label={t("Price per further extension")} currency={currency} />
       </FieldRow>
       <ChargedFields />
+      <TermFields />
       <MultiSelectField name="free_classes" label={t("Free minutes apply to")} options={FREE_CLASSES} />
       {isResold && (
         <SelectField
@@ -81,6 +87,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
         }
         options={isResold ? FEATURES.filter(({ value }) => included.includes(value)) : FEATURES}
       />
+      <BundleFields />
       <DatedPrices currency={currency} />
       <Divider label={t("Shop")} labelPosition="left" />
       <SwitchField

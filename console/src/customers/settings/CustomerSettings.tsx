@@ -90,7 +90,7 @@ function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
       <OutboundSection />
       <AccountSection {...{ form, saved }} />
       {account && <ContractSections customer={form.values} />}
-      {account && <InvoicesSection savedIssuer={saved.account?.invoices?.issuer} />}
+      {account && <InvoicesSection {...{ form, saved }} />}
       {account && <FraudSection currency={currency} />}
       <LimitsSection />
       <RecordingSection {...{ form, saved }} />

@@ -6,6 +6,7 @@ import { t } from "../../i18n";
 import { DurationField, FieldRow, type FormState, MoneyField, MultiSelectField, NumberField } from "../../kit";
 import { PickerField, Section, SelectField, SwitchField } from "../../kit";
 import { CLASS_OPTIONS, type Customer, DEFAULT_CLASSES, amountErrors, useOffers } from "../account";
+import { CustomerNumberField } from "../contract/CustomerNumberField";
 import { COUNTRIES } from "../countries";
 import { DialRuleFields, EmergencyWarning, rulesOf } from "../fields/DialRuleFields";
 import { InvoiceFields } from "../fields/InvoiceFields";
@@ -114,9 +115,10 @@ export function AccountSection(props: SectionProps) {
   );
 }
 
-export const InvoicesSection = ({ savedIssuer }: { savedIssuer?: string }) => (
+export const InvoicesSection = ({ form, saved }: SectionProps) => (
   <Section title={t("Invoices")}>
-    <InvoiceFields savedIssuer={savedIssuer} />
+    <InvoiceFields savedIssuer={saved.account?.invoices?.issuer} />
+    {form.values.account?.invoices && <CustomerNumberField saved={saved.account?.invoices?.customer_number} />}
   </Section>
 );
 

@@ -1,11 +1,14 @@
 // The dialogs in which staff change a customer's standing.
 
 import { Text } from "@mantine/core";
+import { Suspense, lazy } from "react";
 import { api } from "../../api";
 import { t } from "../../i18n";
 import { FormDialog, TextField, useForm } from "../../kit";
 import { useName } from "../../kit/names";
 import { EFFECTS, FROZEN } from "./StandingBadge";
+
+const ImmediateCharge = lazy(() => import("../contract/ImmediateCharge"));
 
 export const HOLDS = {
   restrict: {
@@ -59,6 +62,7 @@ export function HoldDialog({ tenant, action, onClose }: Props & { action: keyof 
   return (
     <FormDialog form={form} title={`${verb} ${who}?`} submitLabel={verb} danger={isFinal} onClose={onClose}>
       <Text size="sm">{effect}</Text>
+      <Suspense>{isFinal && <ImmediateCharge tenant={tenant} />}</Suspense>
       <TextField
         name="reason"
         label={t("Reason")}

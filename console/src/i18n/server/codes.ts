@@ -141,6 +141,7 @@ export interface ParamNames {
   login_not_allowed: never;
   mailbox_empty: never;
   match_srtp: never;
+  minimum_term: "day";
   missing: "name";
   missing_column: "field";
   mobile_left_out: never;

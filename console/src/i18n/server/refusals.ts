@@ -1,4 +1,5 @@
 import { t } from "..";
+import { formatDate } from "../../kit/format";
 import type { Wordings } from "./reword";
 
 /** Refusals that need words of their own. */
@@ -10,6 +11,10 @@ export const REFUSALS = {
   number_taken: ({ number }) => t("{number} is not available. Choose another number.", { number }),
   out_of_stock: ({ name }) => t("{name} is out of stock.", { name }),
   not_on_sale: ({ name }) => t("{name} is not on sale for this account.", { name }),
+  minimum_term: ({ day }) =>
+    t("The minimum term lasts until {date}. You can order a cheaper plan in its last month.", {
+      date: formatDate(day, "UTC"),
+    }),
   order_completed: () => t("The order is completed. Release its numbers or cancel its add-ons instead."),
   being_debited: () => t("A direct debit is collecting this invoice."),
   card_being_charged: () => t("A saved card is being charged for this invoice."),

@@ -31,6 +31,7 @@ export const PROVIDER_GROUPS: PageGroup[] = [
       "/bank-transfers": "Import bank statements, and match transfers to invoices.",
       "/accounting": "The journal, balances, receivables and the tax report.",
       "/payment-settings": "Payment gateways, dunning and invoice issuers.",
+      "/tax-rules": "VAT and sales taxes by country or region, with dated rates.",
       "/exchange-rates": "Compare currencies for LCR and margins.",
     },
   },

@@ -5,7 +5,7 @@ import { type Schemas, useAll, useGet, useTenant } from "../../api";
 import { type Customer, balanceTone, useManages } from "../../customers/account";
 import { InvoiceTable } from "../../customers/InvoiceTable";
 import { t } from "../../i18n";
-import { EmptyState, Loaded, Page, PageTabs, Section, Stat, StatGrid, TextLink } from "../../kit";
+import { EmptyState, Loaded, Loading, Page, PageTabs, Section, Stat, StatGrid, TextLink } from "../../kit";
 import { formatAmount, formatDate, tenantPath } from "../../kit";
 import { May } from "../../kit/rights";
 import { isPositive } from "../money";
@@ -18,9 +18,10 @@ import { PaymentResult } from "./PaymentResult";
 import { Payments } from "./Payments";
 import { Preview } from "./Preview";
 import { TransferDialog } from "./staffDialogs";
-import { Subscriptions } from "./Subscriptions";
 
+const Subscriptions = lazy(async () => ({ default: (await import("./Subscriptions")).Subscriptions }));
 const Usage = lazy(async () => ({ default: (await import("../../customers/page/Usage")).Usage }));
+const TerminationCard = lazy(() => import("../../customers/contract/TerminationCard"));
 
 const DESCRIPTION = t("Your balance, invoices and payments.");
 
@@ -101,16 +102,21 @@ function Billing({ customer }: { customer: Customer }) {
   const overview = (
     <>
       <Loaded query={preview}>{(data) => <Preview preview={data} isInvoiced={isInvoiced} />}</Loaded>
-      <Subscriptions />
+      <Suspense fallback={<Loading />}>
+        <Subscriptions />
+      </Suspense>
       <Suspense>
         <Usage customer={customer} />
+      </Suspense>
+      <Suspense>
+        <TerminationCard tenant={tenant} />
       </Suspense>
     </>
   );
   const whyEmpty = isInvoiced
     ? t("Each month with charges gets an invoice when it has ended.")
     : t("Invoices are turned off for this account.");
-  const invoices = <InvoiceTable {...{ tenant, whyEmpty }} canIssue={manages && isInvoiced} />;
+  const invoices = <InvoiceTable {...{ tenant, whyEmpty }} canIssue={manages && isInvoiced} hasAccount />;
   const methods = <Loaded query={settings}>{(data) => <PaymentMethods settings={data} />}</Loaded>;
   return (
     <Page title={t("Billing")} description={DESCRIPTION} actions={actions}>

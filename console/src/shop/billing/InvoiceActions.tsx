@@ -66,6 +66,11 @@ export function InvoiceActions({ invoice, canPay }: { invoice: Invoice; canPay?:
             <Menu.Item onClick={() => setTask("transfer")}>{t("Enter bank transfer")}</Menu.Item>
           )}
           {mayCredit && <Menu.Item onClick={() => setTask("credit")}>{t("Issue credit note")}</Menu.Item>}
+          {mayCredit && (
+            <May to="POST /v1/tenants/{tenant}/invoices/{number}/reissue">
+              <Menu.Item onClick={() => setTask("reissue")}>{t("Issue again")}</Menu.Item>
+            </May>
+          )}
           {manages && isPositive(open) && <Menu.Item onClick={() => setTask("write-off")}>{t("Write off")}</Menu.Item>}
           {mayAcknowledge && <Menu.Item onClick={() => acknowledging.run()}>{t("Acknowledge the fault")}</Menu.Item>}
         </Menu.Dropdown>

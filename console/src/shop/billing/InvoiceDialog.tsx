@@ -1,10 +1,11 @@
+import { ReissueDialog } from "../../customers/contract/ReissueDialog";
 import { WriteOffDialog } from "../../customers/page/chargeDialogs";
 import { CreditNoteDialog } from "./CreditNoteDialog";
 import { PayDialog } from "./PayDialog";
 import type { Invoice } from "./payment";
 import { TransferDialog } from "./staffDialogs";
 
-export type InvoiceTask = "pay" | "transfer" | "credit" | "write-off";
+export type InvoiceTask = "pay" | "transfer" | "credit" | "reissue" | "write-off";
 
 /** The dialogs of an invoice's row. They load on demand. */
 export default function InvoiceDialog(props: { task: InvoiceTask; invoice: Invoice; onClose: () => void }) {
@@ -13,5 +14,6 @@ export default function InvoiceDialog(props: { task: InvoiceTask; invoice: Invoi
   if (task === "pay") return <PayDialog {...{ tenant, invoice, onClose }} />;
   if (task === "transfer") return <TransferDialog {...{ tenant, currency, invoice, onClose }} />;
   if (task === "write-off") return <WriteOffDialog {...{ tenant, currency, onClose }} invoice={invoice.number} />;
+  if (task === "reissue") return <ReissueDialog {...{ invoice, onClose }} />;
   return <CreditNoteDialog {...{ invoice, onClose }} />;
 }

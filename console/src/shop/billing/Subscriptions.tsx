@@ -1,3 +1,4 @@
+import { Progress, Text } from "@mantine/core";
 import { Package } from "lucide-react";
 import { type Schemas, useTenant } from "../../api";
 import { t } from "../../i18n";
@@ -9,7 +10,7 @@ import { useSubscriptions } from "../catalog";
 import { ContractNotice } from "../ContractNotice";
 import { Detail } from "../Detail";
 import { NextPlan } from "../NextPlan";
-import { advanceText, chargedUntilText } from "../terms";
+import { advanceText, bundleUseText, chargedUntilText, minimumUntilText } from "../terms";
 
 type Subscription = Schemas["SubscriptionView"];
 
@@ -35,7 +36,19 @@ function Item({ item }: { item: Subscription }) {
         {[number && title, customer && t("Resold to {customer}", { customer: buyer })].filter(Boolean).join(" · ")}
       </Detail>
       <Detail>{[advanceText(months), chargedUntilText(until)].filter(Boolean).join(" · ")}</Detail>
+      <Detail>{minimumUntilText(item.minimum_until)}</Detail>
     </>
+  );
+}
+
+function BundleUse({ bundle }: { bundle: Schemas["BundleView"] }) {
+  return (
+    <div>
+      <Text size="sm" mb={4}>
+        {bundleUseText(bundle)}
+      </Text>
+      <Progress aria-label={bundle.name} value={Math.min(100, (100 * bundle.used_s) / Math.max(1, bundle.seconds))} />
+    </div>
   );
 }
 
@@ -73,6 +86,9 @@ export function Subscriptions() {
           />
         )}
       </Loaded>
+      {query.data?.minute_bundles?.map((bundle) => (
+        <BundleUse key={bundle.name} bundle={bundle} />
+      ))}
     </Section>
   );
 }

@@ -1,4 +1,4 @@
-import { Divider, Text } from "@mantine/core";
+import { Divider, List, Text } from "@mantine/core";
 import { type Schemas, useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { FormDialog, PickerField, tenantPath, useForm, useNavigate } from "../../kit";
@@ -14,6 +14,8 @@ export interface Choice {
   title: string;
   /** The order's consequences. */
   note: string;
+  /** The terms that the order accepts. */
+  terms?: string[];
 }
 
 const WORDING = {
@@ -31,7 +33,7 @@ interface Props {
   onClose: () => void;
 }
 
-export function OrderDialog({ choice: { kind, name, title, note }, onTopUp, onClose }: Props) {
+export function OrderDialog({ choice: { kind, name, title, note, terms = [] }, onTopUp, onClose }: Props) {
   const [tenant, navigate] = [useTenant(), useNavigate()];
   const { verb, submit, success } = WORDING[kind];
   const isHandset = kind === "hardware";
@@ -47,6 +49,13 @@ export function OrderDialog({ choice: { kind, name, title, note }, onTopUp, onCl
   return (
     <FormDialog form={form} title={`${verb} ${title}`} submitLabel={submit} onClose={onClose}>
       <Text size="sm">{note}</Text>
+      {terms.length > 0 && (
+        <List size="sm">
+          {terms.map((term, index) => (
+            <List.Item key={index}>{term}</List.Item>
+          ))}
+        </List>
+      )}
       {isHandset && (
         <>
           <PickerField

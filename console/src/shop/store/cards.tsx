@@ -10,7 +10,7 @@ import { CancelAddon } from "../CancelAddon";
 import { type Catalog, type Product, useSubscriptions } from "../catalog";
 import { featureLabel } from "../features";
 import { isPositive } from "../money";
-import { advanceText } from "../terms";
+import { advanceText, bundleText, carriedTermText, commitmentTexts, termTexts } from "../terms";
 import type { Choice } from "./OrderDialog";
 
 interface CardProps {
@@ -19,13 +19,13 @@ interface CardProps {
   badge?: ReactNode;
   price: string;
   unit: string;
-  /** The months that are charged in advance. */
-  months?: number;
+  /** The lines below the price, such as the minimum term. */
+  terms?: string[];
   points: (string | false)[];
   action: ReactNode;
 }
 
-function OfferCard({ title, description, badge, price, unit, months, points, action }: CardProps) {
+function OfferCard({ title, description, badge, price, unit, terms = [], points, action }: CardProps) {
   return (
     <Card role="group" aria-label={title}>
       <Stack gap="sm" h="100%">
@@ -43,9 +43,11 @@ function OfferCard({ title, description, badge, price, unit, months, points, act
             {price}
           </Text>{" "}
           {unit}
-          <Text span inherit display="block">
-            {advanceText(months)}
-          </Text>
+          {terms.map((term) => (
+            <Text key={term} span inherit display="block">
+              {term}
+            </Text>
+          ))}
         </Text>
         <List
           size="sm"
@@ -102,7 +104,9 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
   const lost = current?.features.filter((feature) => !plan.features.includes(feature)).map(featureLabel) ?? [];
   const isContracted = ({ kind, name: own, customer }: Schemas["SubscriptionView"]) =>
     kind === "plan" && !customer && !catalog.plans.some((one) => one.name === own);
-  const kept = useSubscriptions().data?.items.filter(isContracted) ?? [];
+  const items = useSubscriptions().data?.items ?? [];
+  const kept = items.filter(isContracted);
+  const running = items.find((one) => one.kind === "plan" && !one.customer && one.name === current?.name);
   const [isLater, isNext] = [plan.starts_next_month, catalog.next_plan?.name === name];
   const now = current
     ? t("{title} replaces {title2} now.", { title, title2: current.title })
@@ -122,6 +126,7 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
     name,
     title,
     note: note.filter(Boolean).join(" "),
+    terms: [...termTexts(plan), carriedTermText(running?.minimum_until)].filter(Boolean),
   };
   return (
     <OfferCard
@@ -135,7 +140,7 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
       }
       price={formatAmount(plan.monthly, catalog.currency)}
       unit={t("a month")}
-      months={plan.months_in_advance}
+      terms={commitmentTexts(plan)}
       points={[
         included > 0 && t("{count, plural, one {# extension} other {# extensions}} included", { count: included }),
         isPositive(per_extension) &&
@@ -143,6 +148,7 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
             amount: formatAmount(per_extension, catalog.currency),
             included,
           }),
+        ...(plan.minute_bundles ?? []).map(bundleText),
         freeMinutes(plan),
         ...plan.features.map(featureLabel),
       ]}
@@ -179,7 +185,7 @@ export function AddonCard({ catalog, item, onChoose }: Props<Product>) {
       badge={subscribed && <StatusBadge tone="good">{t("Active")}</StatusBadge>}
       price={formatAmount(item.monthly, catalog.currency)}
       unit={(per_extension ? t("a month per extension") : t("a month")) + once}
-      months={item.months_in_advance}
+      terms={[advanceText(item.months_in_advance)]}
       points={[...item.features.map(featureLabel), item.recording && t("Call recording")]}
       action={subscribed ? own?.can_cancel !== false && <CancelAddon {...{ tenant, name, title }} /> : add}
     />

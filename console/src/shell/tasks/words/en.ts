@@ -303,6 +303,16 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       dunning, overdue, unpaid`,
     tax: `Set up invoicing and tax
       VAT, invoice issuer, generate invoices, invoice number`,
+    taxRules: `Set the tax rate of a country or state
+      tax rules, sales tax, VAT rate, GST, USF, reverse charge`,
+    reissue: `Issue a wrong invoice again
+      reissue, replace invoice, wrong VAT`,
+    minimumTerm: `Give a plan a minimum term
+      notice period, contract length, commitment`,
+    bundles: `Include minutes in a plan
+      bundle of minutes, inclusive minutes, pooled minutes`,
+    giveNotice: `End a customer's contract on a date
+      give notice, termination, early termination fee, cancel contract`,
     contracts: `Charge in advance, or raise a plan's price
       billing period, quarterly, annual billing, price rise, price increase, dated prices`,
     discounts: `Give a customer a discount
