@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { Page } from "@playwright/test";
 import { type Schemas, choose, expect, phoneText, test, unique } from "../fixtures";
+import { inspect } from "../support/shot";
 
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
 const press = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
@@ -135,6 +136,102 @@ test("an operator sets a contract's terms, and the customer sees them", async ({
   await page.goto(`/t/${tenant}/billing`);
   await expect(page.getByText(`From Apr 1, ${year}, ${name} costs NZ$22.00 a month, and NZ$2.50`)).toBeVisible();
   await expect(page.getByText("10% off monthly fees")).toBeVisible();
+});
+
+test("a contract goes from its order to a new invoice and a notice", async ({ page, api, makeTenant, logIn }) => {
+  test.slow();
+  const [name, currency, year] = [unique("term"), "DKK", new Date().getFullYear() + 2];
+  const dialog = page.getByRole("dialog");
+  const confirm = async (label: string) => {
+    await dialog.getByRole("button", { name: label, exact: true }).click();
+    await expect(dialog).toBeHidden();
+  };
+  await api.put(`/v1/rate-decks/${name}`, { currency });
+  await api.put(`/v1/issuers/${name}`, { address: ["Provider Ltd"] });
+  await api.put(`/v1/plans/${name}`, { currency, monthly: "20", public: true });
+  const postal_address = { name: "Acme ApS", street: "Torvet 1", city: "Odense", country: "DK" };
+  const invoices = { issuer: name, postal_address, pricing: "net" as const };
+  const tenant = await makeTenant({ currency, account: { rate_deck: name, credit_limit: "500", invoices } });
+  await api.post(`/v1/tenants/${tenant}/charges`, { amount: "80.00", text: "Cabling" });
+  const { number } = await api.post<Schemas["InvoiceView"]>(`/v1/tenants/${tenant}/invoices`);
+
+  await logIn("operator", { path: `/plans?q=${name}` });
+  await page.getByRole("row", { name }).getByText(name).click();
+  await dialog.getByLabel("Minimum term in months").fill("12");
+  await dialog.getByLabel("Notice period in days").fill("30");
+  await press(page, "Add bundle");
+  await dialog.getByRole("group", { name: "Bundle 1" }).getByLabel("Name").fill("home");
+  await field(page, "Minutes per month").fill("500");
+  await inspect(page, "plan");
+  await confirm("Save");
+
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/shop` });
+  await press(page, `Choose plan: ${name}`);
+  await expect(dialog).toContainText("Minimum term of 12 monthsNotice period of 30 days500 minutes a month (domestic)");
+  await inspect(page, "order");
+  await confirm("Change plan");
+
+  await logIn("operator", { path: "/tax-rules" });
+  await press(page, "Add tax rule");
+  await field(page, "Name").fill(name);
+  await field(page, "Place").fill("DK");
+  await dialog.getByRole("switch", { name: "VAT or GST" }).click();
+  await dialog.getByRole("combobox", { name: "Invoice issuers" }).press("ArrowDown");
+  await page.getByRole("option", { name }).click();
+  await field(page, "Percent").fill("25");
+  await expect(page.getByRole("option", { name })).toBeHidden();
+  await inspect(page, "tax-rule");
+  await confirm("Save");
+
+  await page.goto(`/t/${tenant}/settings`);
+  await field(page, "Customer number").fill(name.toUpperCase());
+  await press(page, "Add minimum term");
+  await page.getByLabel("Last day").fill(`${year}-12-31`);
+  await press(page, "Save");
+  await expect(page.getByText("Settings saved")).toBeVisible();
+
+  await page.goto(`/t/${tenant}?tab=invoices`);
+  await press(page, `More actions: invoice ${number}`);
+  await page.getByRole("menuitem", { name: "Issue again" }).click();
+  await expect(dialog).toContainText(/Total, with tax\D*100\.00/);
+  await inspect(page, "reissue");
+  await confirm("Issue again");
+  await expect(page.getByText(`Replaces ${number}`)).toBeVisible();
+  await press(page, "Statement of account");
+  await expect(dialog).toContainText(new RegExp(`${name.toUpperCase()}.*Owed at the end\\D*100\\.00`));
+  await inspect(page, "statement");
+  const download = page.waitForEvent("download");
+  await press(page, "Download PDF: Statement of account");
+  expect(await readFile(await (await download).path(), "latin1")).toMatch(/^%PDF/);
+
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/billing` });
+  await expect(page.getByText(`Minimum term until Dec 31, ${year}`)).toBeVisible();
+  await expect(page.getByText("Bundle home: 0 of")).toBeVisible();
+  await press(page, "Give notice");
+  await dialog.getByLabel("Last day").fill(`${year}-10-31`);
+  await expect(price(page)).toContainText(/Remaining fees\D*40\.00Total, with tax\D*50\.00/);
+  await inspect(page, "notice");
+  await confirm("Give notice");
+  await press(page, "Withdraw notice");
+  await confirm("Withdraw notice");
+
+  await logIn("operator", { path: `/t/${tenant}` });
+  await press(page, "Terminate");
+  await expect(dialog).toContainText("This charges nothing for the rest of the minimum term");
+  await inspect(page, "terminate");
+  await confirm("Cancel");
+  await press(page, "Give notice");
+  await dialog.getByLabel("Last day").fill(`${year}-11-30`);
+  await expect(price(page)).toContainText(/Remaining fees\D*20\.00/);
+  await field(page, "Agreed charge").fill("5");
+  await confirm("Give notice");
+
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}` });
+  await expect(page.getByText(`The service ends on Nov 30, ${year}.`)).toBeVisible();
+  await expect(page.getByText("Your provider has given this notice")).toBeVisible();
+  await expect(page.getByRole("button", { name: "Withdraw notice" })).toBeHidden();
+  expect(await api.get(`/v1/tenants/${tenant}/termination`)).toMatchObject({ notice: { charge: "5.00" } });
+  await api.delete(`/v1/tax-rules/${name}`);
 });
 
 test("an administrator orders a desk phone, and an operator ships it", async ({ page, api, makeTenant, logIn }) => {
