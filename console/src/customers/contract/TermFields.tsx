@@ -14,15 +14,9 @@ const UNITS = [
   { value: "extension", label: t("Each extension") },
 ];
 
-export function termErrors({ notice_days: days, minute_bundles: all }: Plan, saved: Plan): FormErrors {
+export function termErrors({ minute_bundles: all }: Plan): FormErrors {
   const bundles = all ?? [];
-  const errors: FormErrors = {
-    // The server keeps a period that is omitted, and has no value for none.
-    notice_days:
-      typeof saved.notice_days === "number" &&
-      typeof days !== "number" &&
-      t("A notice period cannot be removed. Enter 0 or more days."),
-  };
+  const errors: FormErrors = {};
   for (const [index, { name, minutes, prefixes = [] }] of bundles.entries()) {
     const path = `minute_bundles.${index}`;
     const isRepeated = bundles.findIndex((other) => other.name === name) < index;

@@ -24,13 +24,14 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
       name: isNew && nameError(values.name),
       ...amountErrors(values, "monthly", "per_extension", "reseller_monthly", "reseller_per_extension"),
       ...datedPriceErrors(values),
-      ...termErrors(values, saved),
+      ...termErrors(values),
     }),
     onSubmit: (values) => {
       const name = `${isNew ? prefix : ""}${values.name ?? ""}`;
       // The server keeps a term that is omitted, so an emptied one is sent as 0.
       const months = values.minimum_months ?? (saved.minimum_months ? 0 : undefined);
-      const body = { ...values, name, minimum_months: months, prices: inDateOrder(values.prices) };
+      const days = values.notice_days ?? (typeof saved.notice_days === "number" ? -1 : undefined);
+      const body = { ...values, name, minimum_months: months, notice_days: days, prices: inDateOrder(values.prices) };
       return (isNew ? api.create : api.put)("/v1/plans/{key}", { path: { key: name }, body });
     },
     success: t("Plan saved"),
