@@ -7,7 +7,7 @@ import { locale, t } from "../i18n";
 import { DataTable, TextLink, formatAmount, formatDate, tenantPath } from "../kit";
 import { tenantName } from "../kit/names";
 import { InvoiceActions } from "../shop/billing/InvoiceActions";
-import { type Invoice, PAYMENT_SETTINGS } from "../shop/billing/payment";
+import { type Invoice, PAYMENT_SETTINGS, debitLabel, usePendingDebit } from "../shop/billing/payment";
 import { Detail } from "../shop/Detail";
 import { isPositive } from "../shop/money";
 import { INVOICE_STATES, StateBadge, stateOptions } from "../shop/states";
@@ -89,6 +89,17 @@ interface InvoiceTableProps {
 
 export function InvoiceTable({ tenant, whyEmpty, period, canIssue, hasAccount }: InvoiceTableProps) {
   const settings = useGet(PAYMENT_SETTINGS, { path: { tenant: tenant ?? "" }, enabled: Boolean(tenant), live: false });
+  const debitOf = usePendingDebit(tenant);
+  const status = (invoice: Invoice) => {
+    const debit = debitOf(invoice);
+    return (
+      <>
+        <StateBadge of={INVOICE_STATES} state={invoice.status} />
+        <Detail>{debit && debitLabel(debit)}</Detail>
+      </>
+    );
+  };
+  const canPay = (invoice: Invoice) => settings.data?.available && !debitOf(invoice)?.submitted;
   const hasStatement = useAllows("GET /v1/tenants/{tenant}/statement") && hasAccount;
   const toolbar = tenant && (canIssue || hasStatement) && (
     <>
@@ -111,16 +122,12 @@ export function InvoiceTable({ tenant, whyEmpty, period, canIssue, hasAccount }:
         { header: t("Invoice"), sort: "number", cell: title },
         !tenant && { header: t("Customer"), sort: "tenant", cell: customer },
         { header: t("Month"), sort: "from", cell: monthOf },
-        {
-          header: t("Status"),
-          sort: "status",
-          cell: ({ status }) => <StateBadge of={INVOICE_STATES} state={status} />,
-        },
+        { header: t("Status"), sort: "status", cell: status },
         { header: t("Date"), sort: "made", secondary: true, cell: ({ date }) => formatDate(date, "UTC") },
         { header: t("Due"), sort: "due", cell: ({ due, corrects }) => formatDate(corrects ? null : due) },
         !tenant && { header: t("Tax"), sort: "tax", align: "right", secondary: true, cell: taxes },
         { header: t("Total"), sort: "total", align: "right", cell: amounts },
-        { header: "", cell: (invoice) => <InvoiceActions invoice={invoice} canPay={settings.data?.available} /> },
+        { header: "", cell: (invoice) => <InvoiceActions invoice={invoice} canPay={canPay(invoice)} /> },
       ]}
       empty={{ icon: FileText, title: t("No invoices yet"), description: whyEmpty }}
     />

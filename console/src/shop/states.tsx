@@ -51,6 +51,12 @@ export function StateBadge<State extends string>({ of, state }: { of: States<Sta
   return <StatusBadge tone={tone}>{label}</StatusBadge>;
 }
 
+/** A direct debit that comes back after its booking keeps the state `succeeded`. */
+export function PaymentBadge({ payment: { state, debit } }: { payment: Schemas["PaymentView"] }) {
+  if (debit?.returned) return <StatusBadge tone="bad">{t("Returned|debit")}</StatusBadge>;
+  return <StateBadge of={PAYMENT_STATES} state={state} />;
+}
+
 /** A completed order with desk phones shows the state of its parcel. */
 export function OrderBadge({ order: { state, shipment } }: { order: Schemas["OrderView"] }) {
   return state === "completed" && shipment ? (

@@ -3,13 +3,14 @@
 import { Button, Group, Text } from "@mantine/core";
 import { FileDown, Signature } from "lucide-react";
 import { useState } from "react";
-import { type Schemas, api, download, useGet } from "../../api";
+import { type Schemas, api, download, useAll, useGet, useSession } from "../../api";
 import { t } from "../../i18n";
-import { ConfirmButton, DataTable, FieldRow, FormDialog, Loaded, Section, StatusBadge, type Tone } from "../../kit";
-import { SwitchField, TextField, formatAmount, formatDate, tenantPath, useAction, useForm } from "../../kit";
+import { ConfirmButton, DataTable, ErrorAlert, FormDialog, Loading, Section, SelectField } from "../../kit";
+import { StatusBadge, SwitchField, TextField, type Tone, formatAmount, formatDate, tenantPath } from "../../kit";
+import { useAction, useForm, useNow } from "../../kit";
 import { tenantName, useTenantNames } from "../../kit/names";
 import { May } from "../../kit/rights";
-import { accountLabel } from "../../shop/billing/payment";
+import { maskedAccount } from "../../shop/billing/payment";
 
 type Collection = Schemas["CollectionView"];
 
@@ -21,6 +22,13 @@ const STATES: Record<Collection["state"], [string, Tone]> = {
 };
 
 const day = (date: string) => formatDate(`${date}T12:00`);
+
+const account = (mandate: Schemas["MandateView"]) => (
+  <Group gap="xs">
+    {maskedAccount(mandate)}
+    {!mandate.usable && <StatusBadge tone="bad">{t("Invalid")}</StatusBadge>}
+  </Group>
+);
 
 function Preview({ plan }: { plan: Schemas["CollectionPreviewView"] }) {
   const { debits, total, date, remaining, unreachable } = plan;
@@ -38,31 +46,40 @@ function Preview({ plan }: { plan: Schemas["CollectionPreviewView"] }) {
   return <Text size="sm">{sentences.filter(Boolean).join(" ")}</Text>;
 }
 
-function CollectDialog({ onClose }: { onClose: () => void }) {
+function CollectDialog({ issuers, onClose }: { issuers: string[]; onClose: () => void }) {
   const form = useForm<Schemas["CollectionBody"]>({
-    initial: { retry: false },
+    initial: { issuer: issuers[0], retry: false },
     onSubmit: (body) => api.post(COLLECTIONS, { body: { ...body, date: body.date || undefined } }),
     success: t("Download the file, and upload it to your bank."),
     onSuccess: onClose,
   });
   const { issuer, date, retry } = form.values;
   const query = { issuer: issuer || undefined, date: date || undefined, retry };
-  const preview = useGet("/v1/debit-collection-preview", { query, live: false });
+  const { data: plan, error } = useGet("/v1/debit-collection-preview", { query, live: false });
   return (
     <FormDialog form={form} title={t("New collection file")} submitLabel={t("Send notices")} onClose={onClose}>
-      <FieldRow>
-        <TextField name="date" type="date" label={t("Collection date")} description={t("Empty for the earliest.")} />
-        <TextField name="issuer" label={t("Issuer")} description={t("Only if you have several.")} />
-      </FieldRow>
+      {issuers.length > 1 && (
+        <SelectField name="issuer" label={t("Issuer")} options={issuers.map((value) => ({ value, label: value }))} />
+      )}
+      <TextField name="date" type="date" label={t("Collection date")} description={t("Empty for the earliest.")} />
       <SwitchField name="retry" label={t("Include invoices whose debit was returned")} />
-      <Loaded query={preview}>{(plan) => <Preview plan={plan} />}</Loaded>
+      {error ? <ErrorAlert error={error} /> : plan ? <Preview plan={plan} /> : <Loading />}
     </FormDialog>
   );
 }
 
-function Actions({ collection: { id, state, reference } }: { collection: Collection }) {
+/** The names of the issuers that the session can collect for. The provider's staff also read those of resellers. */
+function useCreditors(): string[] {
+  const isReseller = useSession().role === "reseller";
+  const issuers = useAll("/v1/issuers", { live: false }).data ?? [];
+  return issuers.filter((one) => one.sepa?.creditor_id && (isReseller || !one.reseller)).map(({ name = "" }) => name);
+}
+
+function Actions({ collection: { id, state, reference, date } }: { collection: Collection }) {
   const saving = useAction(() => download(`${COLLECTIONS}/${id}/file`, `${reference}.xml`));
   const path = { id };
+  // The server books no file before its date.
+  const isDue = useNow(60_000) >= Date.parse(`${date}T00:00`);
   return (
     <Group gap="xs" justify="flex-end">
       {state !== "cancelled" && (
@@ -72,28 +89,28 @@ function Actions({ collection: { id, state, reference } }: { collection: Collect
           </Button>
         </May>
       )}
+      {state === "pending" && isDue && (
+        <ConfirmButton
+          needs={`POST ${COLLECTIONS}/{id}/confirm`}
+          size="xs"
+          danger={false}
+          title={t("Has the money arrived?")}
+          message={t("All pending debits are booked. Importing the statement does that too.")}
+          onConfirm={() => api.post(`${COLLECTIONS}/{id}/confirm`, { path })}
+        >
+          {t("Book debits")}
+        </ConfirmButton>
+      )}
       {state === "pending" && (
-        <>
-          <ConfirmButton
-            needs={`POST ${COLLECTIONS}/{id}/confirm`}
-            size="xs"
-            danger={false}
-            title={t("Has the money arrived?")}
-            message={t("All pending debits are booked. Importing the statement does that too.")}
-            onConfirm={() => api.post(`${COLLECTIONS}/{id}/confirm`, { path })}
-          >
-            {t("Book debits")}
-          </ConfirmButton>
-          <ConfirmButton
-            needs={`POST ${COLLECTIONS}/{id}/cancel`}
-            size="xs"
-            title={t("Withdraw this file?")}
-            message={t("Its invoices go into the next file. If your bank collects this one too, customers pay twice.")}
-            onConfirm={() => api.post(`${COLLECTIONS}/{id}/cancel`, { path })}
-          >
-            {t("Withdraw file")}
-          </ConfirmButton>
-        </>
+        <ConfirmButton
+          needs={`POST ${COLLECTIONS}/{id}/cancel`}
+          size="xs"
+          title={t("Withdraw this file?")}
+          message={t("Its invoices go into the next file. If your bank collects this one too, customers pay twice.")}
+          onConfirm={() => api.post(`${COLLECTIONS}/{id}/cancel`, { path })}
+        >
+          {t("Withdraw file")}
+        </ConfirmButton>
       )}
     </Group>
   );
@@ -101,7 +118,8 @@ function Actions({ collection: { id, state, reference } }: { collection: Collect
 
 export default function DirectDebits() {
   const [isCollecting, setCollecting] = useState(false);
-  const collect = (
+  const issuers = useCreditors();
+  const collect = issuers.length > 0 && (
     <May to={`POST ${COLLECTIONS}`}>
       <Button variant="default" onClick={() => setCollecting(true)}>
         {t("New collection file")}
@@ -145,7 +163,7 @@ export default function DirectDebits() {
           rowHref={({ tenant }) => `${tenantPath(tenant, "billing")}?tab=methods`}
           columns={[
             { header: t("Customer"), cell: ({ tenant }) => tenantName(tenant) },
-            { header: t("Bank account"), cell: accountLabel },
+            { header: t("Bank account"), cell: account },
             { header: t("Mandate reference"), secondary: true, cell: ({ reference }) => reference },
             { header: t("Signed on"), secondary: true, cell: ({ signed }) => day(signed) },
           ]}
@@ -156,7 +174,7 @@ export default function DirectDebits() {
           }}
         />
       </Section>
-      {isCollecting && <CollectDialog onClose={() => setCollecting(false)} />}
+      {isCollecting && <CollectDialog issuers={issuers} onClose={() => setCollecting(false)} />}
     </>
   );
 }

@@ -4,7 +4,7 @@ import { type Schemas, useMay } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, StatusBadge, TextLink, formatAmount, formatDateTime, tenantPath } from "../../kit";
 import { tenantName } from "../../kit/names";
-import { PAYMENT_STATES, StateBadge, stateOptions } from "../../shop/states";
+import { PAYMENT_STATES, PaymentBadge, stateOptions } from "../../shop/states";
 import { toOptions } from "../fields";
 
 type Payment = Schemas["PaymentView"];
@@ -18,14 +18,15 @@ const METHODS: Record<Payment["method"], string> = {
   mandate_setup: t("Set up direct debit"),
 };
 
-function stateOf({ state, refunded, disputed, currency, failure }: Payment) {
+function stateOf(payment: Payment) {
+  const { refunded, disputed, currency, failure, debit } = payment;
   return (
     <Group gap={4}>
-      <StateBadge of={PAYMENT_STATES} state={state} />
+      <PaymentBadge payment={payment} />
       {Number(refunded) > 0 && (
         <StatusBadge>{t("{refunded} refunded", { refunded: formatAmount(refunded, currency) })}</StatusBadge>
       )}
-      {Number(disputed) > 0 && (
+      {Number(disputed) > 0 && !debit?.returned && (
         <StatusBadge tone="bad">{t("{disputed} disputed", { disputed: formatAmount(disputed, currency) })}</StatusBadge>
       )}
       {failure && (

@@ -12,7 +12,7 @@ import { isPositive } from "../money";
 import { Banners, sumOpen } from "./Banners";
 import { BillingDetails } from "./BillingDetails";
 import { PayDialog } from "./PayDialog";
-import { type Invoice, PAYMENT_SETTINGS } from "./payment";
+import { type Invoice, PAYMENT_SETTINGS, usePendingDebit } from "./payment";
 import { PaymentMethods } from "./PaymentMethods";
 import { PaymentResult } from "./PaymentResult";
 import { Payments } from "./Payments";
@@ -28,10 +28,11 @@ const DESCRIPTION = t("Your balance, invoices and payments.");
 interface FigureProps {
   customer: Customer;
   unpaid?: Invoice[];
+  overdue: Invoice[];
   preview?: Schemas["InvoicePreviewView"];
 }
 
-function Figures({ customer, unpaid, preview }: FigureProps) {
+function Figures({ customer, unpaid, overdue, preview }: FigureProps) {
   const { name: tenant = "", currency } = customer;
   const account = useGet("/v1/tenants/{tenant}/account", { path: { tenant } }).data;
   const terms = [
@@ -53,7 +54,7 @@ function Figures({ customer, unpaid, preview }: FigureProps) {
       <Stat
         label={t("Unpaid invoices")}
         value={unpaid && formatAmount(sumOpen(unpaid), currency)}
-        tone={unpaid?.some(({ status }) => status === "overdue") ? "bad" : undefined}
+        tone={overdue.length > 0 ? "bad" : undefined}
         hint={
           nextDue &&
           t("{count, plural, one {# invoice} other {# invoices}}, due {date}", {
@@ -81,7 +82,8 @@ function Billing({ customer }: { customer: Customer }) {
   const settings = useGet(PAYMENT_SETTINGS, { path });
   const preview = useGet("/v1/tenants/{tenant}/invoice-preview", { path, live: false });
   const unpaid = useAll("/v1/tenants/{tenant}/invoices", { path }).data?.filter(({ open }) => isPositive(open));
-  const overdue = unpaid?.filter(({ status }) => status === "overdue") ?? [];
+  const debitOf = usePendingDebit(tenant);
+  const overdue = unpaid?.filter((invoice) => invoice.status === "overdue" && !debitOf(invoice)) ?? [];
   const onClose = () => setDialog(undefined);
   const actions = (
     <>
@@ -122,7 +124,7 @@ function Billing({ customer }: { customer: Customer }) {
     <Page title={t("Billing")} description={DESCRIPTION} actions={actions}>
       <PaymentResult />
       <Banners overdue={overdue} settings={settings.data} onPay={() => setDialog("overdue")} />
-      <Figures {...{ customer, unpaid }} preview={preview.data} />
+      <Figures {...{ customer, unpaid, overdue }} preview={preview.data} />
       <PageTabs
         tabs={[
           { value: "overview", label: t("This month"), content: overview },

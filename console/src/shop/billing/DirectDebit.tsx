@@ -10,7 +10,7 @@ import { formatDate, tenantPath, useAction, useForm, useNavigate } from "../../k
 import { AddressFields } from "../../kit/form/AddressFields";
 import { May } from "../../kit/rights";
 import { Notice } from "../Notice";
-import { type Payment, type Settings, accountLabel, follow } from "./payment";
+import { type Payment, type Settings, follow, maskedAccount } from "./payment";
 
 const MANDATE = "/v1/tenants/{tenant}/mandate";
 const SETUPS = "/v1/tenants/{tenant}/mandate-setups";
@@ -29,9 +29,9 @@ function MandateDialog({ onClose }: { onClose: () => void }) {
   return (
     <FormDialog form={form} title={t("Enter a signed mandate")} submitLabel={t("Save")} onClose={onClose}>
       <TextField name="holder" label={t("Account holder")} required data-autofocus />
+      <TextField name="iban" label="IBAN" required />
+      <TextField name="bic" label="BIC" required={isAbroad} />
       <FieldRow>
-        <TextField name="iban" label="IBAN" required />
-        <TextField name="bic" label="BIC" required={isAbroad} />
         <TextField name="reference" label={t("Mandate reference")} required />
         <TextField name="signed" type="date" label={t("Signed on")} required />
       </FieldRow>
@@ -43,7 +43,7 @@ function MandateDialog({ onClose }: { onClose: () => void }) {
 
 function Mandate({ mandate }: { mandate: Schemas["MandateView"] }) {
   const items = [
-    { label: t("Bank account"), value: accountLabel(mandate) },
+    { label: t("Bank account"), value: maskedAccount(mandate) },
     { label: t("Account holder"), value: mandate.holder },
     { label: t("Mandate reference"), value: mandate.reference },
     { label: t("Creditor identifier"), value: mandate.creditor_id },

@@ -7,16 +7,17 @@ import { SwitchField, tenantPath, useAction, useForm, useNavigate, useNow } from
 import { May } from "../../kit/rights";
 import { amountError } from "../money";
 import { DirectDebit } from "./DirectDebit";
-import { PAYMENT_SETTINGS, type Settings, accountLabel, cardLabel, follow } from "./payment";
+import { PAYMENT_SETTINGS, type Settings, cardLabel, follow } from "./payment";
 
 type Card = Schemas["Card"];
 
-function CardActions({ card, settings: { cards, auto_top_up } }: { card: Card; settings: Settings }) {
+function CardActions({ card, settings: { cards, auto_top_up, mandate } }: { card: Card; settings: Settings }) {
   const tenant = useTenant();
   const body = { auto_top_up, default_card: card.id };
   const prefer = useAction(() => api.put(PAYMENT_SETTINGS, { path: { tenant }, body }), {
     success: t("Default card changed"),
   });
+  const withoutCard = mandate?.usable ? t("Automatic top-ups need a saved card.") : t("Automatic payments stop.");
   return (
     <Group gap="xs" justify="flex-end">
       {card.id !== cards[0]?.id && (
@@ -31,9 +32,7 @@ function CardActions({ card, settings: { cards, auto_top_up } }: { card: Card; s
         size="xs"
         aria-label={t("Remove {card}", { card: cardLabel(card) })}
         title={t("Remove {card}?", { card: cardLabel(card) })}
-        message={
-          cards.length > 1 ? t("Automatic payments use your remaining default card.") : t("Automatic payments stop.")
-        }
+        message={cards.length > 1 ? t("Automatic payments use your remaining default card.") : withoutCard}
         success={t("Card removed")}
         onConfirm={() => api.delete("/v1/tenants/{tenant}/cards/{id}", { path: { tenant, id: card.id } })}
       >
@@ -89,7 +88,9 @@ function Cards({ settings }: { settings: Settings }) {
         empty={{
           icon: CreditCard,
           title: t("No saved cards"),
-          description: t("Automatic payments need a saved card."),
+          description: settings.mandate?.usable
+            ? t("Automatic top-ups need a saved card.")
+            : t("Automatic payments need a saved card."),
         }}
       />
     </Section>
@@ -115,10 +116,10 @@ function AutomaticPayments({ settings }: { settings: Settings }) {
       api.put(PAYMENT_SETTINGS, { path: { tenant }, body: { ...body, auto_top_up: topsUp ? body.auto_top_up : null } }),
     success: t("Automatic payments saved"),
   });
-  const used = [mandate?.usable && accountLabel(mandate), cards[0] && cardLabel(cards[0])].filter(Boolean);
-  const description = used.length
-    ? t("They use your {cards}.", { cards: used.join(", ") })
+  const byCard = cards[0]
+    ? t("They use your {cards}.", { cards: cardLabel(cards[0]) })
     : t("They start when you have saved a card.");
+  const description = mandate?.usable ? t("Invoices are paid by direct debit, and top-ups by card.") : byCard;
   const amount = (name: string) => ({ name: `auto_top_up.${name}`, currency, required: true });
   return (
     <Form needs={`PUT ${PAYMENT_SETTINGS}`} form={form} worksWhenFrozen>

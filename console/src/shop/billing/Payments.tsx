@@ -4,13 +4,13 @@ import { useState } from "react";
 import { type Schemas, errorText, useTenant } from "../../api";
 import { useManages } from "../../customers/account";
 import { t } from "../../i18n";
-import { DataTable, formatAmount, formatDate, formatDateTime } from "../../kit";
+import { DataTable, formatAmount, formatDateTime } from "../../kit";
 import { May } from "../../kit/rights";
 import { Detail } from "../Detail";
 import { isPositive } from "../money";
-import { PAYMENT_STATES, StateBadge, stateOptions } from "../states";
+import { PAYMENT_STATES, PaymentBadge, stateOptions } from "../states";
 import { DebitButtons } from "./DirectDebit";
-import { type Payment, cardLabel } from "./payment";
+import { type Payment, cardLabel, debitLabel } from "./payment";
 import { CheckoutButtons } from "./PaymentResult";
 import { RefundDialog } from "./staffDialogs";
 
@@ -22,7 +22,7 @@ function purpose({ method, invoice, automatic }: Payment): string {
 }
 
 function source({ method, card, reference, debit }: Payment): string {
-  if (debit) return t("Direct debit on {date}", { date: formatDate(`${debit.date}T12:00`) });
+  if (debit) return debitLabel(debit);
   if (method === "mandate_setup") return t("Bank account");
   if (method === "bank_transfer") return reference ? t("Bank transfer {reference}", { reference }) : t("Bank transfer");
   return card ? cardLabel(card) : t("Card");
@@ -36,7 +36,9 @@ const refundTexts = (amount: string): Record<Schemas["PaymentState"], string> =>
 });
 
 function Status({ payment }: { payment: Payment }) {
-  const { state, failure, error, refunds, disputes, currency, cancelling } = payment;
+  const { failure, error, refunds, currency, cancelling, debit } = payment;
+  // The server records the return of a booked debit as a dispute.
+  const disputes = debit?.returned ? [] : payment.disputes;
   const notes = [
     cancelling && t("The payment is being cancelled"),
     failure,
@@ -52,7 +54,7 @@ function Status({ payment }: { payment: Payment }) {
   ];
   return (
     <>
-      <StateBadge of={PAYMENT_STATES} state={state} />
+      <PaymentBadge payment={payment} />
       {notes.map((note, index) => note && <Detail key={index}>{errorText(note)}</Detail>)}
     </>
   );

@@ -1,6 +1,6 @@
-import { ApiError, type Schemas } from "../../api";
+import { ApiError, type Schemas, useAll, useAllows } from "../../api";
 import { t } from "../../i18n";
-import { humanize } from "../../kit";
+import { formatDate, humanize } from "../../kit";
 
 export type Payment = Schemas["PaymentView"];
 export type Invoice = Schemas["InvoiceView"];
@@ -8,11 +8,22 @@ export type Settings = Schemas["PaymentSettingsView"];
 
 export const PAYMENT_SETTINGS = "/v1/tenants/{tenant}/payment-settings";
 
+const PAYMENTS = "/v1/tenants/{tenant}/payments";
+
+/** Returns a function that finds an invoice's pending direct debit. An invoice does not show that itself. */
+export function usePendingDebit(tenant = "") {
+  const enabled = useAllows(`GET ${PAYMENTS}`) && tenant !== "";
+  const { data } = useAll(PAYMENTS, { path: { tenant }, query: { filter: "state:pending" }, enabled });
+  return ({ number }: Invoice) => data?.find(({ invoice, debit }) => debit && invoice === number)?.debit;
+}
+
+export const debitLabel = ({ date }: Schemas["DebitView"]) =>
+  t("Direct debit on {date}", { date: formatDate(`${date}T12:00`) });
+
 export const cardLabel = ({ brand, last4 }: Schemas["Card"]) =>
   t("{value} ending in {last4}", { value: brand === "amex" ? "American Express" : humanize(brand || "card"), last4 });
 
-export const accountLabel = ({ last4 }: { last4: string }) =>
-  t("{value} ending in {last4}", { value: t("Bank account"), last4 });
+export const maskedAccount = ({ last4 }: { last4: string }) => `•••• ${last4}`;
 
 /** Leaves the console for the gateway's page. */
 export function openCheckout(url: string) {
