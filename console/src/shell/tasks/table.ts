@@ -107,6 +107,7 @@ export const TASKS = {
   buyNumber: ["guide/console/shop#buy-a-number", "numbers/buy"],
   port: ["guide/console/shop#port-your-numbers", "port-orders/new", "/port-orders"],
   pay: ["guide/console/shop#billing", "billing"],
+  mandate: ["guide/console/shop#direct-debit", "billing?tab=methods"],
   invoices: ["guide/invoices", "billing?tab=invoices", "/invoices"],
   shop: ["guide/console/shop#plans-add-ons-and-desk-phones", "shop"],
   crm: ["guide/crms", "crms"],
@@ -121,6 +122,7 @@ export const TASKS = {
   rates: ["guide/billing#rate-decks", "/rate-decks"],
   plans: ["guide/billing#plans", "/plans"],
   resale: ["guide/billing#resellers", "/prices", "prices"],
+  collect: ["guide/console/commerce#collect-by-direct-debit", "/bank-transfers?tab=debits"],
   margin: ["guide/reports#revenue-cost-and-margin", "/reports"],
   brand: ["guide/billing#branding", "/brand", "brand"],
 } satisfies Record<string, Places>;

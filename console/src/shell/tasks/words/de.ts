@@ -206,6 +206,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       Portierung, Rufnummernmitnahme, Nummer mitnehmen, Anbieterwechsel`,
     pay: `Aufladen oder bezahlen
       Guthaben, Kontostand, Kreditkarte, Zahlungsmethode`,
+    mandate: `Per Lastschrift bezahlen
+      Mandat, Bankeinzug, Einzugsermächtigung, Bankverbindung`,
     invoices: `Eine Rechnung abrufen
       Beleg, Gutschrift, Abrechnung`,
     shop: `Den Tarif wechseln oder ein Telefon bestellen
@@ -233,6 +235,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       Paket, Freiminuten, Grundgebühr`,
     resale: `Die Preise eines Resellers festlegen
       Verkaufspreise, Wiederverkäufer`,
+    collect: `Eine Lastschriftdatei erstellen
+      Lastschriften einziehen, Mandate, Rücklastschrift`,
     margin: `Umsatz und Marge sehen
       Gewinn, Verlust, Ertrag`,
     brand: `Die eigene Marke verwenden

@@ -248,6 +248,8 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       porting, portability, LNP, LOA, transfer number, move number, existing number`,
     pay: `Top up or pay
       balance, add credit, prepaid, recharge, refill, credit card, payment method`,
+    mandate: `Pay by direct debit
+      direct debit, SEPA, mandate, Bacs, ACH, IBAN`,
     invoices: `Get an invoice
       bill, receipt, statement, credit note, billing`,
     shop: `Change the plan, or order a phone
@@ -275,6 +277,8 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       package, bundle, free minutes, included minutes, monthly fee, recurring`,
     resale: `Set a reseller's prices
       resale, resell, wholesale, markup`,
+    collect: `Make a collection file
+      collect direct debits, SEPA file, mandates, pain.008, returned debit`,
     margin: `See revenue and margin
       profit, loss, earnings, carrier cost, selling`,
     brand: `Use your own brand

@@ -202,6 +202,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       portabilidad, conservar número`,
     pay: `Recargar o pagar
       saldo, crédito, tarjeta, método de pago`,
+    mandate: `Domiciliar los pagos
+      adeudo directo, domiciliación, mandato, cuenta bancaria`,
     invoices: `Obtener una factura
       recibo, abono, facturación`,
     shop: `Cambiar de plan o pedir un teléfono
@@ -229,6 +231,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       paquete, minutos incluidos, bono, cuota mensual`,
     resale: `Definir los precios de un revendedor
       precios de reventa, distribuidor`,
+    collect: `Crear una remesa
+      adeudos directos, mandatos, recibo devuelto`,
     margin: `Ver los ingresos y el margen
       beneficio, pérdida, ganancia`,
     brand: `Usar su propia marca

@@ -203,6 +203,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       portabilité, conserver son numéro, garder son numéro`,
     pay: `Recharger ou payer
       solde, crédit, carte bancaire, moyen de paiement`,
+    mandate: `Payer par prélèvement
+      mandat, RIB, compte bancaire`,
     invoices: `Obtenir une facture
       reçu, avoir, facturation`,
     shop: `Changer de forfait ou commander un téléphone
@@ -230,6 +232,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       offre, minutes incluses, frais mensuels`,
     resale: `Définir les prix d’un revendeur
       prix de revente`,
+    collect: `Créer un fichier de prélèvements
+      mandats, rejet de prélèvement`,
     margin: `Voir le chiffre d’affaires et la marge
       bénéfice, perte, revenus`,
     brand: `Utiliser votre propre marque
