@@ -1,3 +1,4 @@
+import { readFile } from "node:fs/promises";
 import type { Locator, Page } from "@playwright/test";
 import { type Schemas, choose, expect, openPage, test, unique } from "../fixtures";
 
@@ -221,4 +222,35 @@ test("an operator closes an issuer's books, which cannot be opened again", async
   await close("2024-01-01");
   await expect(dialog.locator("[data-error], [aria-invalid=true]")).toBeVisible();
   expect(await api.get(`/v1/closed-periods?q=${issuer}`)).toMatchObject({ items: [{ until: "2024-02-01" }] });
+});
+
+test("a reseller enters a mandate, and makes a collection file", async ({ page, api, makeTenant, logIn }) => {
+  const [name, dialog, currency] = [unique("sepa"), page.getByRole("dialog"), "EUR"];
+  await api.put(`/v1/rate-decks/${name}`, { currency });
+  const reseller = await makeTenant({ currency, account: { rate_deck: name } });
+  const sepa = { creditor_id: "DE98ZZZ09999999999" };
+  await api.put(`/v1/issuers/${name}`, { reseller, address: ["Partner GmbH"], iban: "DE02120300000000202051", sepa });
+  const invoices = { issuer: name, address: ["Acme GmbH"], email: "accounts@acme.example" };
+  const tenant = await makeTenant({ currency, reseller, account: { rate_deck: name, invoices } });
+  await api.post(`/v1/tenants/${tenant}/charges`, { amount: "80.00", text: "Cabling" });
+  // A new account has no invoice until the leader has opened its first month.
+  await expect(() => api.post(`/v1/tenants/${tenant}/invoices`)).toPass();
+  await logIn("reseller", { tenant: reseller, path: `/t/${tenant}/billing?tab=methods` });
+
+  await press(page, "Enter a signed mandate");
+  await fill(page, "Account holder", "Acme GmbH");
+  await fill(page, "IBAN", "DE89 3704 0044 0532 0130 00");
+  await fill(page, "Mandate reference", name);
+  await dialog.getByLabel("Signed on").fill("2025-01-08");
+  await press(dialog, "Save");
+  await expect(page.getByText("•••• 3000")).toBeVisible();
+
+  await page.goto("/bank-transfers?tab=debits");
+  await press(page, "New collection file");
+  await expect(dialog).toContainText(/1 invoice is collected on .*: €80\.00/);
+  await press(dialog, "Send notices");
+  const download = page.waitForEvent("download");
+  await press(page, "Download");
+  expect(await readFile(await (await download).path(), "utf8")).toContain(`<MndtId>${name}</MndtId>`);
+  await expect(page.getByRole("button", { name: "Book debits" })).toBeHidden();
 });
