@@ -34,6 +34,24 @@ fn entry(amount: &str, direction: &str, status: &str, details: &str) -> String {
 }
 
 #[test]
+fn a_camt_line_keeps_the_reference_of_a_direct_debit_beside_the_banks_text() {
+    let text = "<RmtInf><Ustrd>Debit</Ustrd></RmtInf>";
+    let with = |tag: &str, id: &str| format!("<TxDtls><Refs><{tag}>{id}</{tag}></Refs>{text}</TxDtls>");
+    for (details, expected) in [
+        (with("EndToEndId", "DD1798313115126"), "DD1798313115126 Debit"),
+        (with("PmtInfId", "DC1798313115125"), "DC1798313115125 Debit"),
+        (
+            format!("<Btch><MsgId>DC1798313115125</MsgId></Btch><TxDtls>{text}</TxDtls>"),
+            "DC1798313115125 Debit",
+        ),
+        (with("EndToEndId", "DD17"), "Debit"),
+    ] {
+        let statement = try_read(&camt(&[&entry("5", "CRDT", "BOOK", &details)]), "").unwrap();
+        assert_eq!(statement.credits[0].text, expected);
+    }
+}
+
+#[test]
 fn a_camt_statement_gives_its_booked_credits_and_splits_a_batch() {
     let single = "<TxDtls><RltdPties><Dbtr><Pty><Nm>M&#252;ller &amp; Co</Nm></Pty></Dbtr></RltdPties>\
         <RmtInf><Ustrd>Invoice</Ustrd><Ustrd>17</Ustrd></RmtInf></TxDtls>";

@@ -14,6 +14,8 @@ use crate::errors::excerpt;
 const DEPTH_MAX: usize = 32;
 /// The elements in memory, which is enough for a batch of 10,000 transfers.
 const ELEMENTS_MAX: usize = 300_000;
+/// The least length of the IDs of debits and their files, which count milliseconds.
+const OWN_ID_DIGITS: usize = 13;
 /// The elements that hold the entries of one account.
 const STATEMENTS: [&str; 2] = ["Stmt", "Rpt"];
 
@@ -79,6 +81,16 @@ impl Element {
             return real_reference(self.text_at(&["AddtlTxInf", "Refs/EndToEndId"])).to_owned();
         }
         texts.join(" ")
+    }
+
+    /// The reference that a collection file has given to a transaction or a batch. Banks often show another text.
+    fn collection_reference(&self) -> Option<&str> {
+        let is_own = |id: &&str| {
+            let digits = id.strip_prefix("DD").or(id.strip_prefix("DC")).unwrap_or_default();
+            digits.len() >= OWN_ID_DIGITS && digits.bytes().all(|byte| byte.is_ascii_digit())
+        };
+        let paths = ["Refs/EndToEndId", "Refs/PmtInfId", "NtryDtls/Btch/PmtInfId", "NtryDtls/Btch/MsgId"];
+        paths.iter().map(|path| self.text_at(&[path])).find(is_own)
     }
 
     fn account(&self) -> &str {
@@ -221,6 +233,8 @@ fn credits_of(entry: &Element, account: &str) -> Result<Vec<BankCredit>, String>
         let texts: Vec<String> = details.iter().map(|one| one.remittance()).collect();
         let joined = texts.join(" ");
         let text = if joined.trim().is_empty() { entry.text_at(&["AddtlNtryInf"]) } else { joined.as_str() };
+        let own = details.iter().chain([&entry]).find_map(|one| one.collection_reference());
+        let text = &own.filter(|id| !text.contains(id)).map_or(text.to_owned(), |id| format!("{id} {text}"));
         let payer = match details {
             [only] => only.text_at(&["RltdPties/Dbtr/Nm", "RltdPties/Dbtr/Pty/Nm"]),
             _ => "",
