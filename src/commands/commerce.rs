@@ -36,8 +36,10 @@ const TO_SHIP: Fields = &["id", "tenant", "finished", "summary", "mac", "address
 const ORDER_ITEM: Fields = &["kind", "title", "number", "mac", "setup", "monthly", "note"];
 const PORT: Fields = &["id", "tenant", "direction", "state", "foc", "supplier", "missing"];
 const PORT_NUMBER: Fields = &["number", "state", "foc", "reason"];
-const PAYMENT: Fields =
-    &["id", "tenant", "created", "method", "state", "amount", "currency", "refunded", "invoice"];
+const PAYMENT: Fields = &[
+    "id", "tenant", "created", "method", "state", "amount", "currency", "refunded", "invoice", "disputed",
+    "failure",
+];
 const TASK: Fields = &["kind", "tenant", "subject", "destination", "since", "error"];
 
 /// The tables of one record: its own fields, and then some of its lists.

@@ -95,7 +95,10 @@ fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {
         Topic::PortRequest(id) => ports::request(reader, view.commerce.port_order(tenant, id)?)?,
         Topic::PortCancellation(id) => ports::cancellation(view.commerce.port_order(tenant, id)?),
         Topic::PaymentReceived(id) => payments::received(reader, view.commerce.payment(tenant, id)?),
-        Topic::PaymentCancelled(id) => payments::cancelled(reader, view.commerce.payment(tenant, id)?),
+        Topic::PaymentCancelled(id) => match view.commerce.payment(tenant, id)? {
+            debit if debit.debit.is_some() => debits::cancelled(reader, debit)?,
+            transfer => payments::cancelled(reader, transfer),
+        },
         Topic::PaymentFailed(id) => payments::failed(reader, view.commerce.payment(tenant, id)?),
         Topic::DebitNotice(id) => debits::announced(reader, view.commerce.payment(tenant, id)?)?,
         Topic::DebitReturned(id) => debits::returned(reader, view.commerce.payment(tenant, id)?)?,

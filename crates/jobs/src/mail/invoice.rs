@@ -50,16 +50,24 @@ async fn read_if_some(cluster: &Cluster, file: Option<FileHash>) -> Result<Optio
     read(cluster, file).await.map(Some)
 }
 
-/// The sentence for an invoice that is collected by direct debit, if an amount is due.
+/// The terms of an invoice that is collected by direct debit, if an amount is due. A debit is for one invoice.
 fn debit_notice(statement: &Statement, last4: &str) -> Option<String> {
-    let (t, amount) = (statement.locale(), statement.balance_due());
-    (statement.due.is_some() && amount.value() > Money(0)).then(|| {
-        t.tr_with(
-            "We will collect {amount} by direct debit from your bank account ending in {digits}, and will tell you \
-             the date beforehand. Please do not transfer it.",
-            &[("amount", &t.money(&statement.currency, &amount)), ("digits", &last4)],
-        )
-    })
+    let (t, own, all) = (statement.locale(), statement.amount_due, statement.balance_due());
+    let amount = if all.value() < own.value() { all } else { own };
+    statement.due.as_ref().filter(|_| amount.value() > Money(0))?;
+    let notice = t.tr_with(
+        "We will collect {amount} by direct debit from your bank account ending in {digits}, and will tell you the \
+         date beforehand. Please do not transfer it.",
+        &[("amount", &t.money(&statement.currency, &amount)), ("digits", &last4)],
+    );
+    let Some(earlier) = statement.brought_forward.filter(|earlier| earlier.value() > Money(0)) else {
+        return Some(notice);
+    };
+    let request = t.tr_with(
+        "{amount} is still open from earlier. Please pay it, unless we have announced a direct debit for it.",
+        &[("amount", &t.money(&statement.currency, &earlier))],
+    );
+    Some(format!("{notice} {request}"))
 }
 
 /// `collection` says how the amount is collected, unless the customer must pay it.

@@ -32,6 +32,34 @@ pub(super) fn announced(reader: &Reader<'_>, payment: &Payment) -> Option<Notice
     Some(Notice::new(subject, paragraphs))
 }
 
+/// An announced debit does not come, or a debit was booked by mistake. `None` if it has a result by now.
+pub(super) fn cancelled(reader: &Reader<'_>, payment: &Payment) -> Option<Notice> {
+    let (t, amount) = (reader.t, reader.amount_in(payment.request.amount, &payment.currency));
+    let (opening, subject) = match payment.state {
+        PaymentState::Cancelled => (
+            t.tr_with(
+                "We will not collect the {amount} that we had announced for invoice {number}. If the invoice is \
+                 unpaid and you get no new notice, please pay it yourself.",
+                &[("amount", &amount), ("number", &payment.request.invoice)],
+            ),
+            t.tr_with("Direct debit of {amount} cancelled", &[("amount", &amount)]),
+        ),
+        PaymentState::Pending => (
+            t.tr_with(
+                "We had booked the direct debit of {amount} for invoice {number} too early. It is still pending, and \
+                 you do not need to do anything.",
+                &[("amount", &amount), ("number", &payment.request.invoice)],
+            ),
+            t.tr_with("Direct debit of {amount} is still pending", &[("amount", &amount)]),
+        ),
+        _ => return None,
+    };
+    Some(Notice::new(
+        subject,
+        [opening, reader.link(t.tr("See your invoices and your mandate"), BILLING_PAGE)],
+    ))
+}
+
 /// `None` if the return was undone meanwhile.
 pub(super) fn returned(reader: &Reader<'_>, payment: &Payment) -> Option<Notice> {
     let (t, amount) = (reader.t, reader.amount_in(payment.request.amount, &payment.currency));

@@ -78,7 +78,10 @@ pub(super) fn dunning(reader: &Reader<'_>, action: DunningAction) -> Option<Noti
         )
     });
     let invoices = list(invoices.chain(overdraft));
-    let (subject, consequence) = dunning_step(reader.t, action);
+    // A former customer has no service that a payment could restore.
+    let has_left = reader.view.commerce.standing(&reader.view.common, reader.id) == Standing::Terminated;
+    let (subject, consequence) =
+        dunning_step(reader.t, if has_left { DunningAction::Remind } else { action });
     let opening = reader.t.tr("We have not received your payment for:").to_owned();
     let link = reader.link(reader.t.tr("Pay now"), BILLING_PAGE);
     Some(Notice::new(subject, [opening, invoices, consequence.to_owned(), link]))

@@ -104,7 +104,7 @@ pub enum Topic {
     ServiceRestored,
     #[n(89, since = 5)]
     OrderShipped(#[n(1)] u64),
-    /// A bank transfer was booked by mistake.
+    /// A payment was booked by mistake, or an announced debit does not come.
     #[n(90, since = 7)]
     PaymentCancelled(#[n(1)] u64),
     #[n(91, since = 7)]

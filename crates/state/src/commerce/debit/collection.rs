@@ -273,7 +273,8 @@ impl DebitBook<'_, '_> {
         }
         for (tenant, payment) in members {
             self.state.billing.set_collection_attempts(tenant, &payment.request.invoice, 0);
-            self.store(tenant, Payment { state: PaymentState::Cancelled, ..payment });
+            self.cancel(tenant, payment);
+            self.update_dunning(tenant);
         }
         Ok(())
     }

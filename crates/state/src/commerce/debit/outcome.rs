@@ -74,9 +74,8 @@ impl DebitBook<'_, '_> {
 
     /// The customer learns of the return, and dunning counts from now.
     fn follow_return(&mut self, tenant: TenantId, payment: &Payment) {
-        let (state, topic) = (&mut *self.state, Topic::DebitReturned(payment.id));
-        state.billing.defer_due_time(tenant, &payment.request.invoice, self.step.now);
-        state.commerce.queue_mail(&state.common, &mut state.outbox, self.step, tenant, topic);
+        self.state.billing.defer_due_time(tenant, &payment.request.invoice, self.step.now);
+        self.tell(tenant, Topic::DebitReturned(payment.id));
     }
 
     /// A debit of a file, unless its tenant is gone or moving.
@@ -143,7 +142,9 @@ impl DebitBook<'_, '_> {
         if payment.state != PaymentState::Succeeded {
             return conflict(reason!(WrongState, "payment {} is not booked", key.1));
         }
-        self.withdraw_receipt(key.0, payment.edit_debit(|debit| debit.is_confirmed = false))
+        self.withdraw_receipt(key.0, payment.edit_debit(|debit| debit.is_confirmed = false))?;
+        self.tell(key.0, Topic::PaymentCancelled(key.1));
+        Ok(())
     }
 
     /// The debits of a seller that a line with this purpose can credit.

@@ -147,15 +147,30 @@ impl DebitBook<'_, '_> {
     /// Dunning is left to the review, which may announce another debit first.
     pub(super) fn withdraw_outdated(&mut self, tenant: TenantId) {
         while let Some(outdated) = Debits::of(self.state).outdated(tenant) {
-            let cancelled = Payment { state: PaymentState::Cancelled, ..outdated.clone() };
-            store_payment(self.state, self.step, tenant, cancelled);
+            self.cancel(tenant, outdated.clone());
         }
     }
 
     /// Cancels an announced debit on request. Its invoice is then the customer's to pay.
     pub(crate) fn withdraw(&mut self, tenant: TenantId, payment: Payment) {
         self.state.billing.set_collection_attempts(tenant, &payment.request.invoice, COLLECTED);
-        self.store(tenant, Payment { state: PaymentState::Cancelled, ..payment });
+        self.cancel(tenant, payment);
+        self.update_dunning(tenant);
+    }
+
+    /// Cancels a pending debit. A customer who has got its notice learns that it does not come.
+    pub(super) fn cancel(&mut self, tenant: TenantId, payment: Payment) {
+        let id = payment.id;
+        let is_known = !self.state.outbox.has_work(&notice_of(tenant, id));
+        store_payment(self.state, self.step, tenant, Payment { state: PaymentState::Cancelled, ..payment });
+        if is_known {
+            self.tell(tenant, Topic::PaymentCancelled(id));
+        }
+    }
+
+    pub(super) fn tell(&mut self, tenant: TenantId, topic: Topic) {
+        let state = &mut *self.state;
+        state.commerce.queue_mail(&state.common, &mut state.outbox, self.step, tenant, topic);
     }
 
     /// Records a debit, and queues its notice. No limit drops that.

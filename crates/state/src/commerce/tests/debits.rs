@@ -181,6 +181,24 @@ fn a_cancelled_debit_is_not_announced_again() {
 }
 
 #[test]
+fn a_customer_who_has_got_the_notice_learns_that_the_debit_does_not_come() {
+    let relay = json!({"name": "main", "server": "smtp://127.0.0.1:25", "from": "billing@provider.example"});
+    let ways: [fn(u64) -> TenantAction; 3] =
+        [TenantAction::CancelPayment, |_| end_mandate(), |_| pay(PaymentMethod::BankTransfer, "5")];
+    for (way, has_left) in ways.into_iter().flat_map(|way| [(way, true), (way, false)]) {
+        let (mut shop, id) = announced(std::slice::from_ref(&relay));
+        if has_left {
+            shop.finish(Work::Mail(id, ACME, Topic::DebitNotice(id)));
+        }
+        shop.act(ACME, way(id)).unwrap();
+        shop.wait(DAY_MS);
+        let is_news =
+            |work: &Work| matches!(work, Work::Mail(_, _, Topic::PaymentCancelled(of)) if *of == id);
+        assert_eq!(shop.state.outbox.work().any(|(work, _)| is_news(work)), has_left);
+    }
+}
+
+#[test]
 fn a_mandate_needs_a_gateway_with_the_scheme_of_the_currency() {
     let mut shop = Shop::open();
     shop.state.common.apply_version = 7;
