@@ -10,7 +10,7 @@ use super::reports::Aged;
 use super::transaction::{Subject, Transaction, currency_of};
 use crate::texts::Locale;
 
-/// Amounts are positive if the customer owes them. Charges count once they are invoiced.
+/// Amounts are positive if the customer owes them. Charges count once they are invoiced, and credits at once.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AccountStatement {
     pub first: Day,
@@ -38,9 +38,15 @@ fn describe(t: Locale, kind: EntryKind, one: &Transaction) -> String {
         EntryKind::Invoice if !one.invoice.is_empty() => return t.tr_with("Invoice {number}", &number),
         EntryKind::CreditNote => return t.tr_with("Credit note {number}", &number),
         EntryKind::TopUp => t.tr("Payment"),
-        EntryKind::PaymentReversal => t.tr("Payment returned"),
+        EntryKind::PaymentReversal => match one.reason.split(' ').next() {
+            _ if debit(one) < Money(0) => t.tr("Payment booked again"),
+            Some("refund") => t.tr("Payment refunded"),
+            Some("cancellation") => t.tr("Payment cancelled"),
+            _ => t.tr("Payment returned by the bank"),
+        },
         EntryKind::Opening => t.tr("Opening balance"),
-        EntryKind::Adjustment | EntryKind::WriteOff => t.tr("Adjustment"),
+        EntryKind::Adjustment => t.tr("Adjustment"),
+        EntryKind::WriteOff => t.tr("Written off"),
         EntryKind::Refund => t.tr("Refunds"),
         _ => t.tr("Charges without an invoice"),
     };
@@ -78,6 +84,14 @@ impl Books<'_> {
                 let (date, invoice, description) = (one.date, one.invoice.clone(), describe(t, kind, one));
                 rows.push(AccountRow { date, kind, invoice, description, amount, balance });
             }
+        }
+        let date = state.billing.issuers_day_at(tenant, self.now);
+        let amount = state.billing.unbilled_credits(tenant).negated().rounded(currency_of(state, tenant));
+        if date <= last && !amount.is_zero() {
+            let (description, balance) =
+                (t.tr("Credits for the next invoice").to_owned(), balance.plus(amount));
+            let (kind, invoice) = (EntryKind::Refund, String::new());
+            rows.push(AccountRow { date, kind, invoice, description, amount, balance });
         }
         let overdue = Aged::of(state, tenant, &|_| true).overdue.into_iter().sum();
         Ok(AccountStatement { first: self.period.first_day(), last, opening, rows, overdue })

@@ -144,6 +144,11 @@ impl Billing {
         self.accounts.get(&tenant).map_or(Money(0), |account| account.balance.plus(account.unbilled().cost()))
     }
 
+    /// The refunds and other credits that await an invoice. They lower the debt at once.
+    pub fn unbilled_credits(&self, tenant: TenantId) -> Money {
+        self.accounts.get(&tenant).map_or(Money(0), |account| account.unbilled().credits)
+    }
+
     /// The sum of a tenant's unpaid invoices.
     pub fn total_open(&self, tenant: TenantId) -> Money {
         self.receivables_of(tenant).map(|(_, one)| one.open).sum()
@@ -156,7 +161,7 @@ impl Billing {
 
     /// Like [`Billing::covered`], without the refunds that await their invoice.
     fn covered_without_refunds(&self, common: &Common, tenant: TenantId) -> Money {
-        let refunds = self.accounts.get(&tenant).map_or(Money(0), |account| account.unbilled().credits);
+        let refunds = self.unbilled_credits(tenant);
         self.total_open(tenant).minus(self.debt_after(common, tenant, refunds)).max(Money(0))
     }
 

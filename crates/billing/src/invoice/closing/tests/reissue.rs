@@ -129,4 +129,8 @@ fn a_statement_has_documents_and_payments_and_no_charge_that_awaits_its_invoice(
         provider.account_statement("02-02", "03-31"),
         ["57.20", "2027-03-01 Invoice 00000002 34.10 91.30", "2027-03-05 Payment -50.00 41.30"]
     );
+    provider.post(EntryKind::Refund, "5");
+    let rows = provider.account_statement("02-02", "04-30");
+    let open = provider.state.billing.total_open(ACME);
+    assert_eq!(*rows.last().unwrap(), format!("2027-04-01 Credits for the next invoice -5.50 {open}"));
 }
