@@ -112,11 +112,11 @@ pub struct Plan {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub minimum_months: Option<u32>,
     /// Notice period. The days, up to 366, from the notice to the last day of service. With one, also of 0 days,
-    /// customers can give notice themselves. If omitted, it stays as it is. Example: `30`.
+    /// customers can give notice themselves. If omitted, it stays as it is, and `-1` removes it. Example: `30`.
     #[n(20, since = 7)]
-    #[field(kept(even_empty))]
+    #[field(kept(only = |days| *days != -1))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub notice_days: Option<u32>,
+    pub notice_days: Option<i64>,
     /// Bundles of minutes. Up to 16. A call uses those that cover it in this order, and then `free_minutes`. If
     /// omitted, an existing plan keeps its list, and `[]` removes it.
     #[n(21, since = 7)]

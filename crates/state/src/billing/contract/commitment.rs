@@ -16,7 +16,7 @@ use crate::ids::TenantId;
 use crate::outcome::Refusal;
 
 const MONTHS_MAX: u32 = 120;
-const NOTICE_DAYS_MAX: u32 = 366;
+const NOTICE_DAYS_MAX: i64 = 366;
 const TERMS_MAX: usize = 64;
 const YEAR_MAX: i16 = 2099;
 
@@ -47,8 +47,12 @@ pub struct TerminationQuote {
 
 impl MinimumTerm {
     pub(crate) fn check_plan(plan: &Plan) -> Result<(), ValidationError> {
+        if plan.notice_days.is_some_and(|days| days < -1) {
+            let why = reason!(OutOfRange as too_small(least = -1), "must be at least -1");
+            return Err(ValidationError::new("notice_days", why));
+        }
         let limits = [
-            ("minimum_months", plan.minimum_months, MONTHS_MAX),
+            ("minimum_months", plan.minimum_months.map(i64::from), MONTHS_MAX.into()),
             ("notice_days", plan.notice_days, NOTICE_DAYS_MAX),
         ];
         match limits.into_iter().find(|(_, value, most)| *value > Some(*most)) {
@@ -154,7 +158,7 @@ impl Billing {
     ) -> TerminationQuote {
         let today = self.today(common, tenant);
         let given = self.notice(tenant).map_or(today, |notice| notice.given);
-        let noticed = |plan: &Plan| plan.notice_days.map(|days| given.plus(days.into()).max(today));
+        let noticed = |plan: &Plan| plan.notice_days.map(|days| given.plus(days).max(today));
         let bound =
             |plan: &Plan| noticed(plan).max(self.minimum_until(common, tenant, &plan.name)).unwrap_or(today);
         let free_day = common.plans_of(tenant).map(bound).max().unwrap_or(today);

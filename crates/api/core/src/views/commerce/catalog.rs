@@ -78,7 +78,7 @@ pub struct PlanTermsView {
     pub minimum_months: u32,
     /// Notice period. In days. Null if the plan has none. Example: `30`.
     #[serde(default)]
-    pub notice_days: Option<u32>,
+    pub notice_days: Option<i64>,
     /// Bundles of minutes. Those of a whole month.
     #[serde(default)]
     pub minute_bundles: Vec<MinuteBundle>,

@@ -131,3 +131,14 @@ fn a_terminated_tenant_pays_for_plans_that_are_applied_again_only_once_it_is_res
     provider.bill_months(4..=4);
     assert_eq!(provider.totals(), ["21.00", "33.80"]);
 }
+
+#[test]
+fn a_plan_keeps_an_omitted_notice_period_until_it_is_removed() {
+    use tandem_state::Record;
+    let plan = |days| tandem_state::config::Plan { notice_days: days, ..Default::default() };
+    for (given, expected) in [(None, Some(0)), (Some(-1), None)] {
+        let mut wanted = plan(given);
+        wanted.keep_omitted(Some(&plan(Some(0))));
+        assert_eq!(wanted.notice_days, expected);
+    }
+}

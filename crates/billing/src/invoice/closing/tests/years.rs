@@ -127,6 +127,7 @@ fn live(seed: u64) {
 
 /// `CONTRACT_SEEDS` is a range such as `1-20000`.
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the suite chooses the seeds")]
 fn a_contract_of_any_year_costs_the_fees_of_its_days_and_its_quote() {
     let seeds = std::env::var("CONTRACT_SEEDS").unwrap_or_else(|_| "1-40".to_owned());
     let (first, last) = seeds.split_once('-').unwrap();
