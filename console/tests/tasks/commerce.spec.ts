@@ -233,8 +233,7 @@ test("a reseller enters a mandate, and makes a collection file", async ({ page, 
   const invoices = { issuer: name, address: ["Acme GmbH"], email: "accounts@acme.example" };
   const tenant = await makeTenant({ currency, reseller, account: { rate_deck: name, invoices } });
   await api.post(`/v1/tenants/${tenant}/charges`, { amount: "80.00", text: "Cabling" });
-  // A new account has no invoice until the leader has opened its first month.
-  await expect(() => api.post(`/v1/tenants/${tenant}/invoices`)).toPass();
+  await api.post(`/v1/tenants/${tenant}/invoices`);
   await logIn("reseller", { tenant: reseller, path: `/t/${tenant}/billing?tab=methods` });
 
   await press(page, "Enter a signed mandate");

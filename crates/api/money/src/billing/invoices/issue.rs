@@ -36,6 +36,15 @@ pub(crate) async fn issue_invoice(
 ) -> Result<JsonResponse<InvoiceView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
     session.require_reseller(id)?;
+    // The leader opens a new account's first month within moments.
+    for _ in 0..POLLS {
+        let view = api.cluster.view();
+        let is_new = view.billing.accounts().get(&id).is_some_and(|account| account.month_start.0 == 0);
+        if !is_new || view.is_staged(id) {
+            break;
+        }
+        tokio::time::sleep(POLL).await;
+    }
     let done =
         execute(&api, &session, key, Command::from(Action::Ledger(id, LedgerAction::InvoiceNow))).await?;
     let Reply::Entered(last, _) = done.reply else { return Err(Problem::internal()) };
