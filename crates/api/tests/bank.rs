@@ -328,7 +328,7 @@ async fn each_bank_account_has_its_own_books_and_only_its_seller_sees_them() {
     let listed = books.0.get("/v1/bank-balances").await;
     assert_eq!(
         (listed.column("account"), listed.column("balance")),
-        (vec!["GBP", "savings"], vec!["8.00", "7.00"])
+        (vec!["savings", "GBP"], vec!["7.00", "8.00"])
     );
     let file = format!("Date,Reference,Amount\n{},thanks,1.00\n", books.day(1));
     for query in ["?account=a%20b", "?account=savings&currency=EUR"] {

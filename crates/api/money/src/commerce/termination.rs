@@ -31,7 +31,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[into_params(parameter_in = Query)]
 struct QuoteQuery {
     /// The last day of service. The default is that of the notice, or else the first that costs nothing.
-    #[param(value_type = Option<String>, format = Date)]
+    #[param(value_type = Option<String>, format = Date, example = "2028-06-30")]
     last_day: Option<Day>,
 }
 

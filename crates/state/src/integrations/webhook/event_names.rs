@@ -4,6 +4,8 @@
 pub const EVENT_NAMES: &[&str] = &[
     "account.frozen",
     "account.low",
+    "account.notice_given",
+    "account.notice_withdrawn",
     "account.standing_changed",
     "account.unfrozen",
     "address.moved",

@@ -39,10 +39,10 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[into_params(parameter_in = Query)]
 struct DaysQuery {
     /// The period's first day. The default is the first of the month that is three months before the last day.
-    #[param(value_type = Option<String>, format = Date)]
+    #[param(value_type = Option<String>, format = Date, example = "2028-04-01")]
     first_day: Option<Day>,
     /// The period's last day. The default is today.
-    #[param(value_type = Option<String>, format = Date)]
+    #[param(value_type = Option<String>, format = Date, example = "2028-06-30")]
     last_day: Option<Day>,
 }
 
