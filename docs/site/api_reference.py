@@ -57,8 +57,8 @@ SUBJECTS = [
     Subject(
         "api-types-billing.md",
         "Billing and trunks",
-        "addons area_codes bank_accounts dunning_policies exchange_rates issuers money payment_gateways plans prices "
-        "rate_decks spend_caps standing tax_rules trunks",
+        "addons area_codes bank_accounts country_numbers dunning_policies exchange_rates issuers money "
+        "payment_gateways plans prices rate_decks spend_caps standing tax_rules trunks",
     ),
     Subject(
         "api-types-numbers.md",

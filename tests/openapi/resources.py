@@ -124,6 +124,7 @@ def commerce_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("redirect_services_key", ("ymcs",), example("RedirectService", "name", url=f"{SANDBOX}/yealink")),
         ("payment_gateways_key", ("spare",), example("PaymentGateway", "name reseller", url=f"{SANDBOX}/stripe")),
         ("bank_accounts_key", ("savings",), example("BankAccount", "name issuer reseller")),
+        ("country_numbers_key", ("41",), {"emergency": ["1414"], "free": ["140"]}),
         ("tax_rules_key", ("texas",), {"place": "US-TX", "rates": [{"percent": "6.25"}]}),
         ("dunning_policies_key", ("strict",), example("DunningPolicy", "name on_balance")),
         ("denied_phones_key", ("t46s-old",), example("DeniedPhone", "name")),

@@ -69,7 +69,10 @@ const NUMBERS: [(&str, &[&str]); 4] = [
     ("`refers_to` returns it, so it exists", &[]),
     ("there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`", &[]),
     ("an alert names it", &["TestSchedule.did"]),
-    ("no call looks it up", &["TestSchedule.via"]),
+    (
+        "no call looks it up",
+        &["CountryNumbers.emergency", "CountryNumbers.free", "TaxRule.postcodes", "TestSchedule.via"],
+    ),
 ];
 
 /// A field, a variant, or a field of a variant.

@@ -108,7 +108,7 @@ pub(crate) fn bars(ctx: &NodeContext<'_>, tenant: TenantId, call: routing::ratin
     let deck = config.account.as_deref().map(|terms| terms.rate_deck.as_str());
     let price = deck.and_then(|deck| routing::rating::current_price(ctx, config, deck, call).ok()?);
     let strict = AccountSettings { strict_classes: Some(true), ..AccountSettings::default() };
-    let class = NumberClass::for_account(
+    let class = NumberClass::for_call(
         Some(&strict),
         call.to,
         price.as_ref().map(routing::rating::Price::classed),

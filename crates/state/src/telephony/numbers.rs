@@ -4,6 +4,7 @@ pub mod barring;
 pub mod caller_id;
 pub(crate) mod calling_code;
 pub mod class;
+pub(crate) mod country;
 pub mod dial_plan;
 pub(crate) mod dialled;
 pub(crate) mod did;

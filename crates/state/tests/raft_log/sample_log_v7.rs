@@ -124,6 +124,8 @@ fn contracts() -> Vec<Proposal> {
         "discounts": [{"percent": "10", "on": ["plan"], "from": "1970-01-01", "until": "1970-12-31"}],
         "minimum_terms": [{"plan": "quarter", "until": "1970-06-30"}]}}))
         .unwrap();
+    let swiss: tandem_state::config::CountryNumbers =
+        from_value(json!({"country": "41", "emergency": ["1414"], "free": ["140"]})).unwrap();
     let rule: TaxRule =
         from_value(json!({"name": "texas", "title": "Sales", "place": "US-TX", "postcodes": ["78"],
         "rates": [{"from": "1970-01-01", "percent": "5"}], "on": ["calls"], "on_taxes": ["USF"]}))
@@ -132,12 +134,13 @@ fn contracts() -> Vec<Proposal> {
         ConfigChange::put("", deck),
         ConfigChange::put("", plan),
         ConfigChange::put("", rule),
+        ConfigChange::put("", swiss),
         ConfigChange::tenant(tenant),
     ];
     let (by, charge, text) = (NoticeGiver::Provider, "5".parse().unwrap(), "Early".to_owned());
     let notice = Notice { by, given: Day(0), last_day: Day(40), charge, text, reason: "moves".into() };
     let give = TenantAction::GiveNotice(Box::new(notice));
-    let of_tenant = |action| Action::Tenant(tandem_state::TenantId(2), action).into();
+    let of_tenant = |action| Action::Tenant(tandem_state::TenantId(3), action).into();
     let commands = [
         Command::Configure { changes },
         of_tenant(give.clone()),
@@ -176,7 +179,7 @@ fn debits() -> Vec<Proposal> {
         SignedMandate { reference: "D-1".into(), holder: "Debtor".into(), account, ..Default::default() };
     let commands = [
         Command::Configure { changes },
-        Action::Tenant(TenantId(3), TenantAction::Debit(Box::new(DebitAction::EnterMandate(signed)))).into(),
+        Action::Tenant(TenantId(4), TenantAction::Debit(Box::new(DebitAction::EnterMandate(signed)))).into(),
         Action::Collection(TenantId::PROVIDER, CollectionAction::Create(CollectionRequest::default())).into(),
     ];
     commands.into_iter().zip(990..).map(|(command, seq)| node_proposal(1, seq, command)).collect()

@@ -258,8 +258,7 @@ fn allowed_price(
     call: RatedCall<'_>,
 ) -> Result<(Price, NumberClass), Cause> {
     let price = current_price(ctx, tenant, &terms.rate_deck, call)?;
-    let class =
-        NumberClass::for_account(Some(terms), call.to, price.as_ref().map(Price::classed), home(tenant));
+    let class = NumberClass::for_call(Some(terms), call.to, price.as_ref().map(Price::classed), home(tenant));
     if !terms.allow.contains(&class) {
         return Err(Cause::ClassNotAllowed);
     }
@@ -317,7 +316,7 @@ pub(crate) fn may_call(ctx: &NodeContext<'_>, tenant: TenantId, caller: &str, ca
 
 /// The number's class, from its rate and the tenant's country.
 pub(crate) fn class(tenant: &Tenant, price: Option<&Price>, number: &str) -> NumberClass {
-    NumberClass::for_account(tenant.account.as_deref(), number, price.map(Price::classed), home(tenant))
+    NumberClass::for_call(tenant.account.as_deref(), number, price.map(Price::classed), home(tenant))
 }
 
 /// The calling code of the tenant's country.

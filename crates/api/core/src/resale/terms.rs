@@ -152,7 +152,7 @@ impl Customer<'_> {
             ..wanted.clone()
         };
         let is_priced = |number: &String| {
-            service::cost(&by_default, number).is_some()
+            service::cost(self.view, &by_default, number).is_some()
                 || granted().any(|rules| rules.service_numbers.iter().flatten().any(|known| known == number))
         };
         if let Some(number) = rules.service_numbers.iter().flatten().find(|number| !is_priced(number)) {

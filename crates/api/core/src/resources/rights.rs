@@ -67,6 +67,7 @@ served! {
     SipProxy: read Operator, write Operator, body JSON;
     DunningPolicy: read Operator, write Operator, body JSON;
     AreaCode: read Operator, write Operator, body JSON;
+    CountryNumbers: read Operator, write Operator, body JSON;
     TaxRule: read Operator, write Operator, body JSON;
     ExchangeRate: read Operator, write Operator, body JSON;
     Handset: read Operator, write Operator, body JSON;

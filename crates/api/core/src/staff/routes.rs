@@ -18,7 +18,7 @@ const READ_BY_SUPPORT: &str = "alerts/history bans calls changes cluster denied-
     T/flows T/greetings/* T/holiday-lists T/key-profiles T/locations T/mailboxes T/night-modes T/parking \
     T/queues T/queues/*/figures T/reach/* T/registrations T/registrations/refused T/reports/missed-calls \
     T/reports/quality T/ring-group-members T/ring-groups T/rooms T/trash T/users T/users/*/view T/warnings \
-    T/agents/*/workplace T/queue-calls T/registrations/ended T/reports/queues T/wallboard";
+    T/agents/*/workplace T/queue-calls T/registrations/ended T/reports/queues T/wallboard country-numbers";
 
 /// Lists whose items are audio.
 const LISTED_BY_SUPPORT: &str = "prompt-sets T/objects";

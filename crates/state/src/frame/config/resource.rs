@@ -61,6 +61,7 @@ pub use crate::messaging::mail_relay::{MailOauth, MailRelay, MailTls};
 pub use crate::messaging::mailbox::{MailboxProfile, MailboxSettings, SharedMailbox};
 pub use crate::messaging::voicemail::VoicemailMessage;
 pub use crate::microsoft::MicrosoftApp;
+pub use crate::numbers::country::CountryNumbers;
 pub use crate::numbers::did::{Number, NumberSms, NumberTarget};
 pub use crate::numbers::range::NumberRange;
 pub use crate::numbers::supplier::{NumberSupplier, SupplierKind};
@@ -168,6 +169,7 @@ macro_rules! for_each_provider_resource {
             20 cdr_feeds CdrFeed since 1,
             21 spend_caps SpendCap since 1,
             30 exchange_rates ExchangeRate since 3,
+            76 country_numbers CountryNumbers since 7,
             71 area_codes AreaCode since 5,
             31 number_suppliers NumberSupplier since 3,
             32 number_ranges NumberRange since 3,

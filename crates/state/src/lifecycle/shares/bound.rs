@@ -65,6 +65,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
         | Kind::ExchangeRate
         | Kind::TaxRule
         | Kind::AreaCode
+        | Kind::CountryNumbers
         | Kind::NumberSupplier
         | Kind::NumberRange
         | Kind::Product

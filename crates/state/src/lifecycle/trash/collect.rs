@@ -58,6 +58,7 @@ fn kept(kind: Kind) -> Kept {
         | Kind::DunningPolicy
         | Kind::ExchangeRate
         | Kind::TaxRule
+        | Kind::CountryNumbers
         | Kind::Extension
         | Kind::Handset
         | Kind::HepCollector

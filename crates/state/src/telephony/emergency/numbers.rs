@@ -2,7 +2,7 @@
 
 use tandem_callflow::reason;
 
-use crate::config::{Common, DialRules, Number, SharedMailbox, Tenant, ValidationError};
+use crate::config::{Common, CountryNumbers, DialRules, Number, SharedMailbox, Tenant, ValidationError};
 use crate::emergency::legacy;
 use crate::ids::TenantId;
 use crate::numbers::region::Region;
@@ -70,16 +70,21 @@ pub fn of_rules(rules: &DialRules) -> impl Iterator<Item = &str> {
     rules.emergency.iter().map(String::as_str).chain(defaults.iter().copied())
 }
 
-/// All emergency numbers of a tenant: [`of_rules`], and without a list the further ones of its region.
-pub fn of_tenant<'a>(common: &Common, config: &'a Tenant) -> impl Iterator<Item = &'a str> + use<'a> {
+/// All emergency numbers of a tenant: [`of_rules`], and without a list the further ones of its region and its provider.
+pub fn of_tenant<'a>(common: &'a Common, config: &'a Tenant) -> impl Iterator<Item = &'a str> + use<'a> {
     let rules = config.dial_rules.as_ref();
     let has_region =
         rules.is_some_and(|rules| rules.emergency.is_empty()) && !legacy::knows_no_regions(common);
-    let region = has_region.then(|| Region::of(config)).flatten();
+    let region = has_region.then(|| Region::of(common, config)).flatten();
     let is_further =
         move |number: &&str| !rules.is_some_and(|rules| of_country(&rules.country).contains(number));
     let further = region.into_iter().flat_map(|region| &region.emergency).map(|number| -> &'a str { number });
-    rules.into_iter().flat_map(of_rules).chain(further.filter(is_further))
+    let added =
+        CountryNumbers::of(common, config).filter(|_| has_region).into_iter().flat_map(|own| &own.emergency);
+    let added = added
+        .map(String::as_str)
+        .filter(move |one| region.is_none_or(|own| own.emergency.iter().all(|known| known != one)));
+    rules.into_iter().flat_map(of_rules).chain(further.chain(added).filter(is_further))
 }
 
 /// Whether `dialled` is an emergency number that a tenant must not use for something else.
@@ -123,7 +128,7 @@ pub fn resolve<'a>(common: &'a Common, tenant: TenantId, dialled: &'a str) -> Op
 }
 
 /// The emergency number that an outbound rule makes of `dialled`. A call's E.164 number never counts as one.
-fn by_rule<'a>(common: &Common, config: &'a Tenant, dialled: &str) -> Option<&'a str> {
+fn by_rule<'a>(common: &'a Common, config: &'a Tenant, dialled: &str) -> Option<&'a str> {
     let (_, rewritten) = config.matching_rule(dialled).filter(|_| !dialled.starts_with('+'))?;
     of_tenant(common, config).find(|known| *known == rewritten)
 }
@@ -196,6 +201,37 @@ mod tests {
         ] {
             let is_emergency = |version| state(country, timezone, version).is_emergency(TenantId(1), number);
             assert_eq!([5, 6].map(is_emergency), [before, after], "{number} in {timezone}");
+        }
+    }
+
+    #[test]
+    fn the_corrections_count_from_version_7() {
+        for (country, number) in [("41", "145"), ("34", "062"), ("39", "114"), ("39", "1530"), ("421", "159")]
+        {
+            let is_emergency = |version| state(country, "UTC", version).is_emergency(TenantId(1), number);
+            assert_eq!([6, 7].map(is_emergency), [false, true], "{number}");
+        }
+    }
+
+    #[test]
+    fn a_provider_adds_numbers_for_one_country() {
+        let add = |state: &mut State, country: &str, emergency: &[&str]| {
+            let emergency = emergency.iter().map(|one| (*one).to_owned()).collect();
+            let added = CountryNumbers { country: country.into(), emergency, free: vec!["140".into()] };
+            let changes = vec![ConfigChange::put("", added)];
+            fixture::run(state, fixture::propose(1, 901, Command::Configure { changes })).outcomes[0].is_ok()
+        };
+        for (country, applies) in [("41", true), ("43", false)] {
+            let mut state = state("41", "UTC", 7);
+            assert!(add(&mut state, country, &["1414", "990", "145"]));
+            let is_emergency = ["1414", "91414", "990"].map(|one| state.is_emergency(TenantId(1), one));
+            assert_eq!(is_emergency, [applies, applies, false]);
+            assert_eq!(crate::numbers::service::is_free(&state, TenantId(1), "140"), applies);
+            let all = of_tenant(&state, state.tenant(TenantId(1)).unwrap());
+            assert_eq!(all.filter(|one| *one == "145").count(), 1);
+        }
+        for (country, number) in [("+41", "12"), ("041", "12"), ("411", "12"), ("41", "1"), ("41", "14x")] {
+            assert!(!add(&mut state("41", "UTC", 7), country, &[number]), "{country} {number}");
         }
     }
 

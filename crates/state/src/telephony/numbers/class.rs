@@ -64,6 +64,21 @@ impl NumberClass {
         NumberClass::for_account(None, number, rate, home)
     }
 
+    /// Like [`NumberClass::for_account`], for a number that may be a calling code with a service number. The lists of
+    /// prefixes are about longer numbers, so only its rate gives that one another class.
+    pub fn for_call(
+        account: Option<&AccountSettings>,
+        number: &str,
+        rate: Option<&Rate>,
+        home: &str,
+    ) -> NumberClass {
+        let is_at_home = calling_code(number).strip_prefix('+') == Some(home);
+        if is_at_home && super::region::Region::is_charged(number) && directory_enquiries(number).is_none() {
+            return rate.and_then(|rate| rate.class).unwrap_or(NumberClass::Domestic);
+        }
+        NumberClass::for_account(account, number, rate, home)
+    }
+
     /// Like [`NumberClass::of`], with the further rules of an account that has `strict_classes`.
     pub fn for_account(
         account: Option<&AccountSettings>,

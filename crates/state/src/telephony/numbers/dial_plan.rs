@@ -1,6 +1,10 @@
 //! Reads a dialled number by all of a tenant's settings (decision 0116). Every way of dialling asks [`external`].
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
 use super::dialled::e164;
+use super::region::{Patterns, rows};
 use crate::config::{CodeTable, Common, NightMode, Number, OutboundRule, Tenant, Trunk};
 use crate::ids::TenantId;
 
@@ -21,7 +25,7 @@ impl ExternalNumber<'_> {
     /// The cost of a [service number](super::service), which is the only short number without a rule.
     pub fn service_cost(&self, common: &Common, tenant: TenantId) -> Option<super::service::ServiceCost> {
         let config = common.tenant(tenant).filter(|_| self.rule.is_none() && is_short(&self.number))?;
-        super::service::cost(config, &self.number)
+        super::service::cost(common, config, &self.number)
     }
 }
 
@@ -42,7 +46,7 @@ pub fn external<'a>(common: &'a Common, tenant: TenantId, dialled: &str) -> Opti
     let config = common.tenant(tenant)?;
     let found = match config.matching_rule(dialled) {
         Some((rule, rewritten)) => by_rule(common, config, rule, rewritten),
-        None => behind_prefix(common, config, dialled).or_else(|| without_rule(config, dialled)),
+        None => behind_prefix(common, config, dialled).or_else(|| without_rule(common, config, dialled)),
     }?;
     let is_code = || {
         CodeTable::of(common, tenant).find(dialled).is_some()
@@ -73,9 +77,9 @@ fn by_rule<'a>(
     let is_own = |name: &String| {
         common.find::<Trunk>(TenantId::PROVIDER, name).is_some_and(|trunk| trunk.belongs_to(&config.name))
     };
-    let public = public(config, &rewritten);
+    let short = || (is_short(&rewritten) && rule.trunks.iter().any(is_own)).then(|| rewritten.clone());
     let number =
-        public.or_else(|| (is_short(&rewritten) && rule.trunks.iter().any(is_own)).then_some(rewritten))?;
+        by_rules(config, &rewritten).or_else(short).or_else(|| unprefixed(common, config, &rewritten))?;
     Some(ExternalNumber { number, rule: Some(rule) })
 }
 
@@ -83,7 +87,7 @@ fn behind_prefix<'a>(common: &Common, config: &'a Tenant, dialled: &str) -> Opti
     let rest = dialled.strip_prefix(config.outside_prefix.as_deref()?)?;
     let found = match config.matching_rule(rest) {
         Some((rule, rewritten)) => by_rule(common, config, rule, rewritten),
-        None => without_rule(config, rest),
+        None => without_rule(common, config, rest),
     };
     // In 917 555 0100, the 9 is a part of the area code.
     found.filter(|found| !found.number.starts_with("+1") || found.number.len() == NANP_LENGTH)
@@ -91,11 +95,11 @@ fn behind_prefix<'a>(common: &Common, config: &'a Tenant, dialled: &str) -> Opti
 
 /// A number that no rule matches as it was dialled. It takes the trunks of a rule for another of its spellings, so a
 /// call from a contact list leaves like one that is dialled by hand.
-fn without_rule<'a>(config: &'a Tenant, dialled: &str) -> Option<ExternalNumber<'a>> {
-    let number = public(config, dialled)?;
+fn without_rule<'a>(common: &Common, config: &'a Tenant, dialled: &str) -> Option<ExternalNumber<'a>> {
+    let number = public(common, config, dialled)?;
     let rule_for = |spelling: &String| {
         let (rule, rewritten) = config.matching_rule(spelling)?;
-        (public(config, &rewritten)? == number).then_some(rule)
+        (public(common, config, &rewritten)? == number).then_some(rule)
     };
     let rule =
         if config.rules().is_empty() { None } else { spellings(config, &number).iter().find_map(rule_for) };
@@ -115,8 +119,12 @@ fn spellings(config: &Tenant, number: &str) -> Vec<String> {
     all.iter().flat_map(|one| [format!("{prefix}{one}"), one.clone()]).collect()
 }
 
+fn public(common: &Common, config: &Tenant, dialled: &str) -> Option<String> {
+    by_rules(config, dialled).or_else(|| unprefixed(common, config, dialled))
+}
+
 /// The E.164 form of a local, national or international number.
-fn public(config: &Tenant, dialled: &str) -> Option<String> {
+fn by_rules(config: &Tenant, dialled: &str) -> Option<String> {
     let rules = config.dial_rules.as_ref();
     let local = || {
         let (rules, local) = rules.zip(config.local_dialing.as_deref())?;
@@ -128,6 +136,24 @@ fn public(config: &Tenant, dialled: &str) -> Option<String> {
         is_local.then(|| format!("+{}{}{dialled}", rules.country, local.area_code))
     };
     e164(rules, local().as_deref().unwrap_or(dialled))
+}
+
+/// The national numbers that take no prefix, by calling code. `data/unprefixed.py` describes the table.
+static UNPREFIXED: LazyLock<BTreeMap<&str, Patterns>> = LazyLock::new(|| {
+    let lines = rows(include_str!("../../../data/unprefixed.txt")).filter_map(|line| line.split_once(' '));
+    lines.map(|(code, patterns)| (code, patterns.into())).collect()
+});
+
+/// The E.164 form of a number such as Australia's 1800 160 401. Short digits may be a service number, or an extension
+/// of the tenant's old system.
+fn unprefixed(common: &Common, config: &Tenant, dialled: &str) -> Option<String> {
+    let country =
+        &config.dial_rules.as_ref().filter(|_| !super::legacy::knows_no_corrections(common))?.country;
+    let is_taken = || {
+        is_short(dialled)
+            && (config.fallback_trunk.is_some() || super::service::cost(common, config, dialled).is_some())
+    };
+    (UNPREFIXED.get(country.as_str())?.has(dialled) && !is_taken()).then(|| format!("+{country}{dialled}"))
 }
 
 #[cfg(test)]

@@ -8,3 +8,8 @@ crate::before_version! { 5:
     /// The number of a ring group or a mailbox may be an emergency number.
     pub(super) fn lets_teams_take_emergency_numbers;
 }
+
+crate::before_version! { 7:
+    /// The short numbers are those of libphonenumber, and a national number needs its prefix or eight digits.
+    pub(super) fn knows_no_corrections;
+}

@@ -2,7 +2,7 @@
 
 use super::dial_plan::{self, ExternalNumber};
 use super::region::Region;
-use crate::config::{CodeTable, Common, NightMode, Tenant};
+use crate::config::{CodeTable, Common, CountryNumbers, NightMode, Tenant};
 use crate::ids::TenantId;
 
 /// The cost class of a service number.
@@ -17,8 +17,8 @@ pub enum ServiceCost {
 }
 
 /// The cost, if `number` is one of the tenant's service numbers.
-pub fn cost(tenant: &Tenant, number: &str) -> Option<ServiceCost> {
-    let (listed, region) = (tenant.dial_rules.as_ref()?.service_numbers.as_ref(), Region::of(tenant));
+pub fn cost(common: &Common, tenant: &Tenant, number: &str) -> Option<ServiceCost> {
+    let (listed, region) = (tenant.dial_rules.as_ref()?.service_numbers.as_ref(), Region::of(common, tenant));
     let known = region.and_then(|region| {
         let all = [
             (&region.free, ServiceCost::Free),
@@ -27,6 +27,8 @@ pub fn cost(tenant: &Tenant, number: &str) -> Option<ServiceCost> {
         ];
         all.into_iter().find(|(numbers, _)| numbers.has(number)).map(|(_, cost)| cost)
     });
+    let added = CountryNumbers::of(common, tenant).into_iter().flat_map(|own| [&own.free, &own.emergency]);
+    let known = if added.flatten().any(|one| one == number) { Some(ServiceCost::Free) } else { known };
     match listed {
         Some(listed) => listed.iter().any(|one| one == number).then(|| known.unwrap_or(ServiceCost::Charged)),
         // Short numbers that the tenant lacks may be extensions of its old system.
@@ -36,7 +38,7 @@ pub fn cost(tenant: &Tenant, number: &str) -> Option<ServiceCost> {
 }
 
 pub fn is_free(common: &Common, tenant: TenantId, number: &str) -> bool {
-    common.tenant(tenant).and_then(|config| cost(config, number)) == Some(ServiceCost::Free)
+    common.tenant(tenant).and_then(|config| cost(common, config, number)) == Some(ServiceCost::Free)
 }
 
 /// The service number that a user means by `dialled`. Any other meaning of those digits comes first.
@@ -45,7 +47,7 @@ pub fn dialled(common: &Common, tenant: TenantId, dialled: &str) -> Option<Exter
     let behind_prefix = config.outside_prefix.as_deref().and_then(|prefix| dialled.strip_prefix(prefix));
     let by_rule = config.matching_rule(dialled).map(|(_, rewritten)| rewritten);
     let spellings = [Some(dialled), behind_prefix, by_rule.as_deref()];
-    let number = spellings.into_iter().flatten().find(|number| cost(config, number).is_some())?;
+    let number = spellings.into_iter().flatten().find(|number| cost(common, config, number).is_some())?;
     let has_other_meaning = common.is_emergency(tenant, dialled)
         || dial_plan::is_internal(common, tenant, dialled)
         || dial_plan::external(common, tenant, dialled).is_some()
@@ -59,6 +61,10 @@ mod tests {
     use super::ServiceCost::{Charged, Free, Premium};
     use super::*;
     use crate::config::DialRules;
+
+    fn cost(tenant: &Tenant, number: &str) -> Option<ServiceCost> {
+        super::cost(&crate::fixture::started().at_version(7), tenant, number)
+    }
 
     fn tenant(country: &str, timezone: &str, listed: Option<&[&str]>) -> Tenant {
         let service_numbers = listed.map(|all| all.iter().map(|one| (*one).to_owned()).collect());
@@ -77,6 +83,9 @@ mod tests {
             ("44", "Europe/London", "11612X", None),
             ("44", "Europe/London", "988", None),
             ("33", "Europe/Paris", "3114", Some(Free)),
+            ("33", "Europe/Paris", "3919", Some(Free)),
+            ("41", "Europe/Zurich", "145", Some(Free)),
+            ("47", "Europe/Oslo", "02000", Some(Charged)),
         ] {
             assert_eq!(cost(&tenant(country, timezone, None), number), expected, "{number} in {timezone}");
         }

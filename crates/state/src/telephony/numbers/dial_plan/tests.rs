@@ -123,3 +123,42 @@ fn omitted_settings_stay_and_empty_ones_go() {
         json!({"outside_prefix": "", "local_dialing": {}, "outbound_rules": [], "fallback_trunk": ""});
     assert_eq!(completed(acme(empty)), acme(json!({})));
 }
+
+fn in_country(country: &str, national: &str, more: Value) -> State {
+    let mut fields = json!({"dial_rules": {"country": country, "international": "", "national": national}});
+    fields.as_object_mut().unwrap().extend(more.as_object().cloned().unwrap());
+    state(fields).at_version(7)
+}
+
+#[test]
+fn each_countrys_example_numbers_are_read_in_their_national_form() {
+    let mut misread = Vec::new();
+    for line in rows(include_str!("../../../../data/examples.txt")) {
+        let mut words = line.split(' ');
+        let (code, prefix) = (words.next().unwrap(), words.next().unwrap().trim_matches('-'));
+        let state = in_country(code, prefix, json!({}));
+        for example in words.filter(|one| one.len() >= SHORT_DIGITS_MAX) {
+            let plain = (example, example.strip_prefix(prefix).filter(|_| code != "1").unwrap_or(example));
+            let (dialled, national) = example.split_once(':').unwrap_or(plain);
+            if external(&state, ACME, dialled)
+                .is_none_or(|found| found.number != format!("+{code}{national}"))
+            {
+                misread.push(format!("{code} {dialled}"));
+            }
+        }
+    }
+    // Canada's 310 numbers have no E.164 form, and Argentina's 15 stands for a 9 before the area code.
+    assert_eq!(misread, ["1 3101234", "54 0111523456789"]);
+}
+
+#[test]
+fn a_short_number_without_a_prefix_yields_to_other_meanings() {
+    let australian = |more| in_country("61", "0", more);
+    assert_reads(
+        &australian(json!({"outside_prefix": "9"})),
+        &["132221 +61132221", "9132221 +61132221", "131114", "1322"],
+    );
+    assert_reads(&australian(json!({"fallback_trunk": "own"})), &["132221", "1800160401 +611800160401"]);
+    let rules = json!({"outbound_rules": [{"match": "13XXXX", "trunks": ["own"]}]});
+    assert_reads(&australian(rules), &["132221 132221 13XXXX"]);
+}
