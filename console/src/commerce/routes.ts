@@ -1,6 +1,6 @@
 import { ArrowRightLeft, Boxes, CreditCard, Hash, Landmark, Send, ShoppingBag } from "lucide-react";
 import { Banknote, BookOpen, Building2, PackageCheck, ShoppingCart, Tags, Truck, UserPlus } from "lucide-react";
-import { type LucideIcon, Percent } from "lucide-react";
+import { type LucideIcon, Percent, Siren } from "lucide-react";
 import { lazy } from "react";
 import type { Operation } from "../api";
 import { t } from "../i18n";
@@ -75,6 +75,10 @@ export const routes: PageRoute[] = [
   {
     ...page("/number-suppliers", "GET /v1/number-suppliers", () => import("./numbers/Suppliers")),
     ...entry("numbers", 30, t("Suppliers"), Truck),
+  },
+  {
+    ...page("/public-numbers", "GET /v1/country-numbers", () => import("./numbers/PublicNumbers")),
+    ...entry("numbers", 40, t("Public numbers"), Siren),
   },
   { ...page("/tasks", "GET /v1/tasks", () => import("./Tasks")), ...entry("system", 15, t("Outbox"), Send) },
   {

@@ -14,6 +14,7 @@ export const STAFF_ONLY = `
   commerce/catalog/AddHandsets commerce/catalog/Handsets commerce/catalog/Product commerce/catalog/RedirectServices
   commerce/numbers/Inventory commerce/numbers/Ranges commerce/numbers/Suppliers
   commerce/payments/Dunning commerce/payments/Gateways commerce/payments/PaymentSettings commerce/payments/TaxRules
+  commerce/numbers/PublicNumbers
   certificates/AllCertificates crm/connections/TemplateList
   customers/page/RerateDialog customers/settings/OldSystem customers/settings/DeleteCustomer
   dashboard/AlertHistory dashboard/AlertSilences dashboard/AlertThresholds dashboard/GettingStarted

@@ -25,6 +25,19 @@ test("an operator invites a colleague, and creates and revokes an API token", as
   await expect.poll(status).toBe(401);
 });
 
+test("an operator adds an emergency number for a country", async ({ page, api, logIn }) => {
+  const dialog = page.getByRole("dialog");
+  await logIn("operator", { path: "/public-numbers" });
+  await page.getByRole("button", { name: "Add country" }).click();
+  await dialog.getByRole("textbox", { name: "Country code" }).fill("423");
+  await dialog.getByLabel("Emergency numbers").first().fill("1414");
+  await page.keyboard.press("Enter");
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await expect(page.getByRole("row", { name: "+423 1414" })).toBeVisible();
+  expect(await api.get("/v1/country-numbers/423")).toMatchObject({ emergency: ["1414"] });
+  await api.delete("/v1/country-numbers/423");
+});
+
 test("an operator sets, changes and deletes an exchange rate", async ({ page, api, logIn }) => {
   const dialog = page.getByRole("dialog");
   const stored = () => api.get<Schemas["ExchangeRate"]>("/v1/exchange-rates/ISK-THB");

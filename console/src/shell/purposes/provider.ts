@@ -42,6 +42,7 @@ export const PROVIDER_GROUPS: PageGroup[] = [
       "/inventory": "The DIDs that you hold, and who has them.",
       "/number-suppliers": "The carriers from which DIDs are ordered and ported.",
       "/port-orders": "The numbers that customers move from or to another provider.",
+      "/public-numbers": "Further emergency numbers and free numbers for a country.",
       "/sms-gateways": "The carriers that send and deliver text messages.",
       "/stir-shaken": "Sign outbound caller IDs, and verify inbound ones.",
       "/area-codes": "Correct the state of an area code, for interstate and intrastate rates.",
