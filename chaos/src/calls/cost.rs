@@ -27,9 +27,13 @@ fn cost_of(transcript: &str) -> [u64; 4] {
 fn a_plain_call_costs_no_more_than_its_budget() {
     // Each budget but that of the commits is a twentieth above the cost. Raise one only on purpose.
     let budgets = [
-        ("dial 104 102\nanswer 102\nhangup 104", [4, 3_520, 2_375, 182]),
-        ("dial 104 p1\nanswer p1\nhangup 104", [4, 4_050, 1_545, 176]),
+        ("dial 104 102\nanswer 102\nhangup 104", [4, 3_520, 1_430, 182]),
+        ("dial 104 p1\nanswer p1\nhangup 104", [4, 4_050, 1_390, 176]),
     ];
+    // A process builds its numbering tables at its first call.
+    for (transcript, _) in budgets {
+        cost_of(transcript);
+    }
     let costs = budgets.map(|(transcript, _)| cost_of(transcript));
     for ((transcript, budget), cost) in budgets.into_iter().zip(costs) {
         assert!(cost.iter().zip(budget).all(|(cost, most)| *cost <= most), "{transcript}\n{costs:?}");
