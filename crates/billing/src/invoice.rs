@@ -9,6 +9,7 @@ mod backfill;
 mod charges;
 mod closing;
 mod credit_note;
+mod debit_terms;
 mod entries;
 pub mod itemised;
 mod line;

@@ -115,6 +115,7 @@ impl Closing {
         let creditor = billing.creditor_of(state, tenant, &treatment.issuer);
         let day = |time: ClusterTime| date_at(state, tenant, &creditor, time).to_string();
         statement.set_terms(day(due), debt);
+        statement.follow_mandate(state, tenant);
         statement.keep_earlier_terms(
             billing.receivables_of(tenant).map(|(_, one)| (day(one.due), one.open)).collect(),
         );

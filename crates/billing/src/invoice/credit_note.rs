@@ -176,6 +176,7 @@ impl Statement {
             brought_forward: None,
             overdue: None,
             replaces: None,
+            debited_account: None,
             due_earlier: Default::default(),
             ..self
         };

@@ -67,6 +67,7 @@ impl StoredDocument {
         invoice.add_up(original.lines.iter().map(item).collect(), &treatment);
         invoice.set_parties(state, wrong.tenant, &wrong.issuer);
         let due = invoice.keep_payments(state, wrong);
+        invoice.follow_mandate(state, wrong.tenant);
         let number = |nth| state.next_number_of(&wrong.issuer, nth);
         let action = Reissue {
             replaces: Replacement { invoice: wrong.number.clone(), treatment },

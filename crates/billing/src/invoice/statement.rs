@@ -93,6 +93,9 @@ pub struct Statement {
     /// The wrong invoice whose place this one takes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaces: Option<CorrectedInvoice>,
+    /// The last digits of the account from which a direct debit collects it, if one does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub debited_account: Option<String>,
 }
 
 /// The legal identity of the seller or the buyer. A text that is not configured is empty.
@@ -202,6 +205,7 @@ impl Statement {
             language: None,
             customer_number: String::new(),
             replaces: None,
+            debited_account: None,
         }
     }
 
@@ -374,7 +378,7 @@ impl Statement {
             Some(_) if amount.value() == Money(0) => {
                 t.tr("This invoice has been paid from your account's balance. Nothing is due.").to_owned()
             }
-            Some(due) => self.payment_request(due),
+            Some(due) => self.debit_notice().unwrap_or_else(|| self.payment_request(due)),
             None => t
                 .tr("This preview is not an invoice. It has the calls and one-time fees so far, and the monthly fees \
                      up to the end of the month.")
@@ -397,6 +401,7 @@ impl Statement {
     /// A sentence with the bank account, if an amount is due and the issuer has an IBAN.
     pub fn transfer_details(&self, number: &str) -> Option<String> {
         let is_payable = self.due.is_some() && self.balance_due().value() > Money(0) && !self.iban.is_empty();
+        let is_payable = is_payable && (self.debited().is_none() || self.earlier_debt().is_some());
         let bic = if self.bic.is_empty() { String::new() } else { format!(", BIC {}", self.bic) };
         let (t, account) = (self.locale(), format!("IBAN {}{bic}", self.iban));
         is_payable.then(|| {

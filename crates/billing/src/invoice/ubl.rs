@@ -174,7 +174,8 @@ impl Ubl<'_> {
     /// The codes are those of UNTDID 4461.
     fn payment(&self, xml: &mut Xml) {
         let Statement { iban, bic, .. } = self.statement;
-        if !iban.is_empty() && !self.statement.is_credit_note() {
+        // The buyer's software would transfer an amount that a direct debit collects as well.
+        if !iban.is_empty() && !self.statement.is_credit_note() && self.statement.debited().is_none() {
             xml.group("PaymentMeans", |xml| {
                 // A credit transfer. Within Denmark it must be named a SEPA credit transfer (DK-R-005).
                 xml.value(

@@ -5,8 +5,6 @@ use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
 use tandem_integrations::RemoteError;
 use tandem_state::FileHash;
-use tandem_state::billing::money::Money;
-use tandem_state::commerce::debit::Debits;
 use tandem_state::config::Invoice;
 use tandem_transport::smtp::Attachment;
 
@@ -28,11 +26,10 @@ pub(super) async fn compose(
             let ubl = ubl.or_else(|| statement.ubl(&number).ok().map(String::into_bytes));
             // The attachments stay in the language of their issue.
             statement.language = t.language();
-            let collection = match Debits::of(&view).collecting_mandate(invoice.tenant) {
-                Some(mandate) => debit_notice(&statement, &mandate.last4),
-                None => (view.commerce.collecting_card(&view.common, invoice.tenant))
-                    .and_then(|card| statement.collection_notice(&card.last4)),
-            };
+            statement.follow_mandate(&view, invoice.tenant);
+            let card = view.commerce.collecting_card(&view.common, invoice.tenant);
+            let card = card.filter(|_| statement.debited_account.is_none());
+            let collection = card.and_then(|card| statement.collection_notice(&card.last4));
             Some(rounded(id, &number, &statement, (pdf, ubl), collection))
         }
         (Some(StoredDocument::Unrounded(document)), pdf) => {
@@ -50,27 +47,7 @@ async fn read_if_some(cluster: &Cluster, file: Option<FileHash>) -> Result<Optio
     read(cluster, file).await.map(Some)
 }
 
-/// The terms of an invoice that is collected by direct debit, if an amount is due. A debit is for one invoice.
-fn debit_notice(statement: &Statement, last4: &str) -> Option<String> {
-    let (t, own, all) = (statement.locale(), statement.amount_due, statement.balance_due());
-    let amount = if all.value() < own.value() { all } else { own };
-    statement.due.as_ref().filter(|_| amount.value() > Money(0))?;
-    let notice = t.tr_with(
-        "We will collect {amount} by direct debit from your bank account ending in {digits}, and will tell you the \
-         date beforehand. Please do not transfer it.",
-        &[("amount", &t.money(&statement.currency, &amount)), ("digits", &last4)],
-    );
-    let Some(earlier) = statement.brought_forward.filter(|earlier| earlier.value() > Money(0)) else {
-        return Some(notice);
-    };
-    let request = t.tr_with(
-        "{amount} is still open from earlier. Please pay it, unless we have announced a direct debit for it.",
-        &[("amount", &t.money(&statement.currency, &earlier))],
-    );
-    Some(format!("{notice} {request}"))
-}
-
-/// `collection` says how the amount is collected, unless the customer must pay it.
+/// `collection` says that a saved card is charged.
 fn rounded(
     id: String,
     number: &str,
