@@ -7,7 +7,7 @@ import { locale, t } from "../i18n";
 import { DataTable, TextLink, formatAmount, formatDate, tenantPath } from "../kit";
 import { tenantName } from "../kit/names";
 import { InvoiceActions } from "../shop/billing/InvoiceActions";
-import { type Invoice, PAYMENT_SETTINGS, debitLabel, usePendingDebit } from "../shop/billing/payment";
+import { type Invoice, PAYMENT_SETTINGS, debitLabel } from "../shop/billing/payment";
 import { Detail } from "../shop/Detail";
 import { isPositive } from "../shop/money";
 import { INVOICE_STATES, StateBadge, stateOptions } from "../shop/states";
@@ -89,17 +89,13 @@ interface InvoiceTableProps {
 
 export function InvoiceTable({ tenant, whyEmpty, period, canIssue, hasAccount }: InvoiceTableProps) {
   const settings = useGet(PAYMENT_SETTINGS, { path: { tenant: tenant ?? "" }, enabled: Boolean(tenant), live: false });
-  const debitOf = usePendingDebit(tenant);
-  const status = (invoice: Invoice) => {
-    const debit = debitOf(invoice);
-    return (
-      <>
-        <StateBadge of={INVOICE_STATES} state={invoice.status} />
-        <Detail>{debit && debitLabel(debit)}</Detail>
-      </>
-    );
-  };
-  const canPay = (invoice: Invoice) => settings.data?.available && !debitOf(invoice)?.submitted;
+  const status = ({ status: state, debit }: Invoice) => (
+    <>
+      <StateBadge of={INVOICE_STATES} state={state} />
+      <Detail>{debit && debitLabel(debit)}</Detail>
+    </>
+  );
+  const canPay = (invoice: Invoice) => settings.data?.available && !invoice.debit?.submitted;
   const hasStatement = useAllows("GET /v1/tenants/{tenant}/statement") && hasAccount;
   const toolbar = tenant && (canIssue || hasStatement) && (
     <>

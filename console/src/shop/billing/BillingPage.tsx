@@ -12,7 +12,7 @@ import { isPositive } from "../money";
 import { Banners, sumOpen } from "./Banners";
 import { BillingDetails } from "./BillingDetails";
 import { PayDialog } from "./PayDialog";
-import { type Invoice, PAYMENT_SETTINGS, usePendingDebit } from "./payment";
+import { type Invoice, PAYMENT_SETTINGS } from "./payment";
 import { PaymentMethods } from "./PaymentMethods";
 import { PaymentResult } from "./PaymentResult";
 import { Payments } from "./Payments";
@@ -82,8 +82,7 @@ function Billing({ customer }: { customer: Customer }) {
   const settings = useGet(PAYMENT_SETTINGS, { path });
   const preview = useGet("/v1/tenants/{tenant}/invoice-preview", { path, live: false });
   const unpaid = useAll("/v1/tenants/{tenant}/invoices", { path }).data?.filter(({ open }) => isPositive(open));
-  const debitOf = usePendingDebit(tenant);
-  const overdue = unpaid?.filter((invoice) => invoice.status === "overdue" && !debitOf(invoice)) ?? [];
+  const overdue = unpaid?.filter((invoice) => invoice.status === "overdue" && !invoice.debit) ?? [];
   const onClose = () => setDialog(undefined);
   const actions = (
     <>

@@ -1,4 +1,4 @@
-import { ApiError, type Schemas, useAll, useAllows } from "../../api";
+import { ApiError, type Schemas } from "../../api";
 import { t } from "../../i18n";
 import { formatDate, humanize } from "../../kit";
 
@@ -8,16 +8,7 @@ export type Settings = Schemas["PaymentSettingsView"];
 
 export const PAYMENT_SETTINGS = "/v1/tenants/{tenant}/payment-settings";
 
-const PAYMENTS = "/v1/tenants/{tenant}/payments";
-
-/** Returns a function that finds an invoice's pending direct debit. An invoice does not show that itself. */
-export function usePendingDebit(tenant = "") {
-  const enabled = useAllows(`GET ${PAYMENTS}`) && tenant !== "";
-  const { data } = useAll(PAYMENTS, { path: { tenant }, query: { filter: "state:pending" }, enabled });
-  return ({ number }: Invoice) => data?.find(({ invoice, debit }) => debit && invoice === number)?.debit;
-}
-
-export const debitLabel = ({ date }: Schemas["DebitView"]) =>
+export const debitLabel = ({ date }: { date: string }) =>
   t("Direct debit on {date}", { date: formatDate(`${date}T12:00`) });
 
 export const cardLabel = ({ brand, last4 }: Schemas["Card"]) =>

@@ -147,6 +147,9 @@ fn a_file_is_valid_has_each_invoice_once_and_is_the_same_after_the_leader_has_di
         assert!(file.contains(part), "{part} in {file}");
     }
     await_mail(&provider.server, &provider.payers[0], &["28.45", "ALPHA-1", CREDITOR_ID, "ending in 3000"]);
+    let invoice = provider.payers[0].get(&format!("invoices/{}", provider.invoices[0]));
+    assert_eq!(invoice["debit"], json!({"date": collection["date"], "submitted": true}));
+    assert_eq!(invoice["document"]["debited_account"], "3000");
     provider.payers[0].send("DELETE", "mandate", &Value::Null).ok();
 
     let leader = eventually(PATIENCE, "a leader", || demo.leader(1));

@@ -77,6 +77,9 @@ pub struct InvoiceView {
     #[serde(default)]
     #[schema(required = true)]
     pub open: String,
+    /// Direct debit. The pending one that collects the invoice. Dunning waits for it, also if the status is `overdue`.
+    #[serde(default)]
+    pub debit: Option<PendingDebitView>,
     /// Credited amount. The sum of the invoice's credit notes. Example: `"0.00"`.
     #[serde(default)]
     #[schema(required = true)]
@@ -104,6 +107,15 @@ pub struct InvoiceView {
     pub fault: Option<String>,
 }
 
+/// A direct debit that has no result yet.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PendingDebitView {
+    /// Date. The account is not debited before this day. Example: `"2027-02-15"`.
+    pub date: String,
+    /// Submitted. It is with the gateway or in a collection file, so the invoice cannot be paid by card.
+    pub submitted: bool,
+}
+
 /// The distinct rates above zero, such as `7, 19`.
 fn rates(invoice: &Invoice) -> String {
     let rates: BTreeSet<Money> =
@@ -116,6 +128,8 @@ impl InvoiceView {
     pub fn of(state: &State, invoice: &Invoice) -> InvoiceView {
         let Invoice { number, currency, total, corrects, .. } = invoice;
         let unpaid = state.billing.receivables().get(&(invoice.tenant, number.clone()));
+        let debit =
+            unpaid.and_then(|_| state.commerce.pending_debit(invoice.tenant, number)?.debit.as_deref());
         let credited = state.credited(number);
         let status = match state.billing.status_of(state, invoice) {
             PaymentStatus::Issued => InvoiceStatus::Issued,
@@ -144,6 +158,10 @@ impl InvoiceView {
             replaces: invoice.replaces.as_ref().map(|replaced| replaced.invoice.clone()),
             due: unpaid.map(|unpaid| unpaid.due).or(invoice.due).map(rfc3339),
             open: unpaid.map_or(Money(0), |unpaid| unpaid.open).in_currency(currency),
+            debit: debit.map(|one| PendingDebitView {
+                date: one.collect_on.to_string(),
+                submitted: one.is_submitted,
+            }),
             credited: credited.in_currency(currency),
             corrects: unless_empty(corrects),
             net: has_taxes.then(|| amount(invoice.net())),
