@@ -244,6 +244,8 @@ test("a reseller enters a mandate, and makes a collection file", async ({ page, 
   await press(dialog, "Save");
   await expect(page.getByText("•••• 3000")).toBeVisible();
 
+  // A file needs a relay for its notices. They may wait in the outbox.
+  await api.put(`/v1/mail-relays/${name}`, { server: "smtp://127.0.0.1:9", from: "books@provider.example" });
   await page.goto("/bank-transfers?tab=debits");
   await press(page, "New collection file");
   await expect(dialog).toContainText(/1 invoice is collected on .*: €80\.00/);
@@ -252,4 +254,5 @@ test("a reseller enters a mandate, and makes a collection file", async ({ page, 
   await press(page, "Download");
   expect(await readFile(await (await download).path(), "utf8")).toContain(`<MndtId>${name}</MndtId>`);
   await expect(page.getByRole("button", { name: "Book debits" })).toBeHidden();
+  await api.delete(`/v1/mail-relays/${name}`);
 });
