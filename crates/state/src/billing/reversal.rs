@@ -43,7 +43,7 @@ fn refuse<T>(why: tandem_callflow::Reason) -> Result<T, Refusal> {
 }
 
 impl LedgerEntry {
-    /// Whether staff can reverse an entry of this sort. What has happened since can still rule it out.
+    /// Whether staff can reverse an entry of this sort. Later entries can still rule it out.
     pub fn is_reversible(&self) -> bool {
         let is_by_card = || {
             ["card payment ", "dispute of payment "].iter().any(|start| self.entry.reason.starts_with(start))
