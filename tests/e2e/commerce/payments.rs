@@ -216,7 +216,10 @@ fn a_lost_dispute_of_a_partly_refunded_payment_leaves_no_credit() {
     payer.refund(&payment, "30.00");
     payer.await_field(&payment, "refunded", "30.00");
     let dispute = gateway.control("dispute", &json!({"payment_intent": text(&payment, "gateway_reference")}));
+    payer.await_field(&payment, "disputed", "100.00");
+    payer.assert_books("-30.00", &["100.00", "-30.00", "-100.00"]);
+    // The gateway returns the refunded part.
     gateway.control("lose-dispute", &json!({"dispute": dispute["id"]}));
     payer.await_field(&payment, "disputed", "70.00");
-    payer.assert_books("0.00", &["100.00", "-30.00", "-70.00"]);
+    payer.assert_books("0.00", &["100.00", "-30.00", "-100.00", "30.00"]);
 }
