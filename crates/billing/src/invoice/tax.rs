@@ -263,7 +263,9 @@ impl Statement {
 
     /// The taxes as the state keeps them.
     pub fn tax_sums(&self) -> Vec<TaxSum> {
+        let has_net_prices = self.pricing == Pricing::Net && self.corrects.is_none();
         let sum = |TaxLine { name, percent, category, net, tax, included, place, .. }: TaxLine| TaxSum {
+            hides_net_prices: has_net_prices && tax.value().is_zero() && !percent.is_zero(),
             place,
             name,
             percent,

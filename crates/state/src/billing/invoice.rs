@@ -160,7 +160,11 @@ impl Invoice {
         let tax = Tax { name: sum.name.clone(), percent: sum.percent, ..Tax::default() };
         Some(Treatment {
             issuer: if self.issuer.is_empty() { issuer.to_owned() } else { self.issuer.clone() },
-            pricing: if sum.included == sum.tax { Pricing::Gross } else { Pricing::Net },
+            pricing: if sum.included == sum.tax && !sum.hides_net_prices {
+                Pricing::Gross
+            } else {
+                Pricing::Net
+            },
             category: sum.category,
             exemption_reason: String::new(),
             taxes: if sum.percent.is_zero() { Vec::new() } else { vec![tax] },

@@ -178,6 +178,9 @@ pub struct TaxSum {
     pub included: Money,
     #[n(7, since = 6)]
     pub place: String,
+    /// The invoice has net prices, and its tax is rounded to zero. `included` cannot tell that.
+    #[n(8, since = 7)]
+    pub hides_net_prices: bool,
 }
 
 /// The name of a tax or surcharge in the ledger.
