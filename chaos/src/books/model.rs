@@ -107,6 +107,7 @@ impl Model {
             self.is_version_4 = false;
             self.accounts.values_mut().for_each(Account::upgrade);
             self.late_refunds.clear();
+            self.end_fees_of_terminated();
         }
         for (tenant, account) in &mut self.accounts {
             let is_own = tenant == name && matches!(step.verb, Verb::Assign | Verb::Terminate);

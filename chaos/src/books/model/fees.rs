@@ -235,6 +235,17 @@ impl Model {
         }
     }
 
+    /// A terminated tenant pays nothing from the upgrade on.
+    pub(super) fn end_fees_of_terminated(&mut self) {
+        let terminated = self.accounts.iter().filter(|(_, account)| account.service.is_terminated);
+        for user in Vec::from_iter(terminated.map(|(name, _)| name.clone())) {
+            let reseller = self.settings.reseller_of(&user).unwrap_or_default().to_owned();
+            for payer in [&user, &reseller] {
+                self.set_meters(payer, &user, self.now, false);
+            }
+        }
+    }
+
     /// Starts a month's meters at today's prices.
     pub(super) fn restart_meters(&mut self, payer: &str) {
         let start = self.accounts.get(payer).map_or(0, |account| account.meters.month.start);

@@ -60,6 +60,21 @@ impl Billing {
         self.follow_minimum_terms(common, tenant, (&begun, &ended));
     }
 
+    /// Ends the fees that terminated tenants still have from an earlier version.
+    pub(crate) fn end_fees_of_terminated(
+        &mut self,
+        common: &Common,
+        commerce: &Commerce,
+        step: &ApplyStep<'_>,
+    ) {
+        let has_left = |tenant: &TenantId| commerce.customer(*tenant).standing() == Standing::Terminated;
+        let all = self.accounts.keys().copied().filter(|_| !legacy::bills_terminated_tenants(common));
+        for tenant in Vec::from_iter(all.filter(|tenant| has_left(tenant) && !common.is_moving(*tenant))) {
+            self.sync_plan_subscriptions(common, commerce, step, tenant);
+            self.sync_meters(common, commerce, tenant);
+        }
+    }
+
     /// Gives the plans that have begun just now the prices that later changes of the same command have set.
     pub(crate) fn reprice_new_plans(&mut self, common: &Common, tenant: TenantId, now: ClusterTime) {
         let Some(account) = self.accounts.get(&tenant).filter(|_| !legacy::prices_plans_in_order(common))

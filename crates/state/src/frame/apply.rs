@@ -98,6 +98,7 @@ impl State {
                 self.queues.start_available_time(&self.common);
                 crate::outbox::legacy::migrate_mails(self);
                 self.billing.close_former_accounts(&self.common, step);
+                self.billing.end_fees_of_terminated(&self.common, &self.commerce, step);
                 outcome
             }
             Command::NodeStarted { node } => self.node_started(step, node),
