@@ -100,7 +100,8 @@ pub struct Plan {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub period_months: Option<u32>,
     /// Dated prices. Each replaces the prices before it from its date on. Tandem mails a notice to the plan's tenants.
-    /// If omitted, an existing plan keeps its list, and `[]` removes it.
+    /// If omitted, an existing plan keeps its list, and `[]` removes it. Example:
+    /// `[{"from":"2028-04-01","monthly":"22.00"}]`.
     #[n(18, since = 7)]
     #[field(kept)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
