@@ -115,26 +115,38 @@ def direct_debits(api: Api) -> None:
     pay(api, api.call("post_tenants_tenant_mandate_setups", TENANT, body={})["id"])
     api.call("delete_tenants_tenant_mandate", TENANT)
     sepa = {"creditor_id": "DE98ZZZ09999999999"}
-    invoicing = {"issuer": "gmbh", "address": ["Debtor"], "due_days": 0, "email": "pay@debtor.example"}
+    invoicing = {"issuer": "gmbh", "address": ["Debtor"], "due_days": 0, "email": "pay@payer.example"}
     account = {"rate_deck": "euro", "credit_limit": "100", "invoices": invoicing}
     config = {
         "issuers": [{"name": "gmbh", "address": ["GmbH"], "iban": "DE02120300000000202051", "sepa": sepa}],
         "rate_decks": [{"name": "euro", "currency": "EUR", "rates": []}],
-        "tenants": [{"name": "debtor", "domain": "debtor.example", "currency": "EUR", "account": account}],
+        "tenants": [{"name": "payer", "domain": "payer.example", "currency": "EUR", "account": account}],
     }
     api.call("post_config", body=config)
-    api.call("put_tenants_tenant_mandate", "debtor", body=api.example("MandateBody", "address"))
-    api.call("get_tenants_tenant_invoice_preview", "debtor")
-    api.call("post_tenants_tenant_charges", "debtor", body=api.example("ChargeBody", "product"))
-    api.call("post_tenants_tenant_invoices", "debtor")
+    api.call("put_tenants_tenant_mandate", "payer", body=api.example("MandateBody", "address"))
+    api.call("get_tenants_tenant_invoice_preview", "payer")
+    api.call("post_tenants_tenant_charges", "payer", body=api.example("ChargeBody", "product"))
+    api.call("post_tenants_tenant_invoices", "payer")
     assert api.call("get_debit_collection_preview")["debits"]
     api.call("post_debit_collections_id_cancel", api.call("post_debit_collections", body={})["id"])
     collection = api.call("post_debit_collections", body={})["id"]
     assert b"pain.008" in api.call("get_debit_collections_id_file", collection).payload.read()
-    debit = api.items("get_tenants_tenant_payments", "debtor")[0]["id"]
-    api.call("post_tenants_tenant_payments_id_return", "debtor", debit, body=api.example("DebitReturnBody"))
-    assert api.call("post_tenants_tenant_payments_id_undo_return", "debtor", debit)["state"] == "pending"
+    debit = api.items("get_tenants_tenant_payments", "payer")[0]["id"]
+    api.call("post_tenants_tenant_payments_id_return", "payer", debit, body=api.example("DebitReturnBody"))
+    assert api.call("post_tenants_tenant_payments_id_undo_return", "payer", debit)["state"] == "pending"
     api.call("post_debit_collections_id_confirm", collection, refused=409)
+
+
+def contracts(api: Api) -> None:
+    """Replaces an invoice of the customer of `direct_debits`, and gives notice for it."""
+    api.call("post_tenants_tenant_charges", "payer", body=api.example("ChargeBody", "product"))
+    wrong = api.call("post_tenants_tenant_invoices", "payer")["number"]
+    api.call("get_tenants_tenant_invoices_number_reissue", "payer", wrong)
+    new = api.call("post_tenants_tenant_invoices_number_reissue", "payer", wrong, body={"reason": "Wrong address"})
+    assert new["replaces"] == wrong
+    last_day = time.strftime("%Y-%m-%d", time.gmtime(time.time() + 90 * 86_400))
+    api.call("post_tenants_tenant_termination", "payer", body=api.example("NoticeBody", last_day=last_day))
+    api.call("post_tenants_tenant_termination_withdraw", "payer")
 
 
 def webhook(api: Api) -> None:

@@ -48,6 +48,7 @@ SCENARIOS = [
     commerce.bank_statements,
     commerce.cards,
     commerce.direct_debits,
+    commerce.contracts,
     commerce.webhook,
     commerce.invoices,
     commerce.plans_and_shipments,

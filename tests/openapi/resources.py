@@ -15,7 +15,7 @@ def lists(api: Api) -> None:
     need_input = {"get_session", "get_sip_trace", "get_search", "get_tenants_tenant_explain"}
     need_input |= {"get_tenants_tenant_number_requirements", "get_signup_quote"}
     need_input |= {"get_tenants_tenant_archive", "get_tenants_tenant_migration_report"}
-    need_input |= {"get_tenants_tenant_migration_returns"}
+    need_input |= {"get_tenants_tenant_migration_returns", "get_debit_collection_preview"}
     need_input |= {"get_tenants_tenant_personal_data", "get_tenants_tenant_personal_data_export"}
     for name, operation in api.operations.items():
         path = operation["path"]
