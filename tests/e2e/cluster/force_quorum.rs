@@ -370,7 +370,9 @@ fn a_salvage_brings_a_recording_that_has_entered_a_bundle() {
     demo.kill_watchdogs(&[3]);
     std::thread::sleep(std::time::Duration::from_secs(3));
     ann.hang_up();
-    recorded(&demo, 1, 1);
+    let recording = recorded(&demo, 1, 1).remove(0).0["id"].as_str().expect("an id").to_owned();
+    let audio_path = format!("/v1/tenants/acme/recordings/{recording}/sound");
+    let audio = demo.download(1, &audio_path);
     demo.set_clocks_ahead(&[1, 2], std::time::Duration::from_secs(91 * 86_400));
     let bundles = || std::fs::read_dir(demo.dir.join("n1/data/files/bundles")).map_or(0, Iterator::count);
     eventually(2 * LONG, "the recording is in a bundle", || (bundles() > 0).then_some(()));
@@ -384,5 +386,6 @@ fn a_salvage_brings_a_recording_that_has_entered_a_bundle() {
     eventually(LONG, "n3 serves", || (demo.get(3, "/readyz").ok()?.0 == 200).then_some(()));
     let (_, out, error) = demo.cli(3, &["salvage", &demo.dir.join("n1/data").to_string_lossy()]);
     assert!(error.contains("1 recordings and messages brought over, and 1 files"), "{out}{error}");
-    recorded(&demo, 3, 1);
+    // The survivor still had the call, and may have recorded a part of its own before the phones ended it.
+    assert!(demo.download(3, &audio_path) == audio, "the salvaged recording has other audio");
 }
