@@ -98,6 +98,12 @@ pub(crate) enum Command {
         /// Print the changes without making them
         #[arg(long)]
         dry_run: bool,
+        /// Also replay the calls of the last four weeks, and print those that the changes would refuse, reroute or reprice
+        #[arg(long, requires = "dry_run")]
+        impact: bool,
+        /// When the changes would take effect, such as 2027-04-01T00:00:00Z. The default is now
+        #[arg(long, value_name = "TIME", requires = "impact")]
+        at: Option<String>,
         /// Also delete the entries that are missing from each list in the file. Prints them first, without asking for
         /// confirmation. Refused if one of them has active calls
         #[arg(long)]

@@ -26,6 +26,7 @@ mod drain;
 mod erase;
 mod force_quorum;
 mod history;
+mod impact;
 pub(crate) mod import;
 mod invoices;
 mod line_test;
@@ -95,8 +96,9 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         }
         Command::Import(command) => import::run(command),
         Command::Cluster(command) => run_cluster(command),
-        Command::Apply { file, dry_run, prune, remote } => {
-            with_client(&remote, |client| config_file::apply(client, &file, dry_run, prune, remote.format()))
+        Command::Apply { file, dry_run, impact, at, prune, remote } => {
+            let options = config_file::ApplyOptions { dry_run, impact, at, prune };
+            with_client(&remote, |client| config_file::apply(client, &file, options, remote.format()))
         }
         Command::Export { with_secrets, remote } => {
             with_client(&remote, |client| config_file::export(client, with_secrets, remote.output))

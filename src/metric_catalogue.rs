@@ -801,6 +801,7 @@ const API: &[Metric] = &[
         "tandem_api_connections_cut_total",
         "HTTP connections closed to make room for a new one at the connection limit.",
     ),
+    counter("tandem_impact_calls_total", "Past calls that were replayed to show the effect of a change."),
     counter(
         "tandem_api_reads_waited_total",
         "Disk reads of the API, such as CDR queries, that had to wait for other reads to finish.",

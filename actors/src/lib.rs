@@ -56,5 +56,7 @@ pub use supervision::services::Services;
 pub use switch::{Config, StartError, Switch, start};
 pub use tandem_switching::call::Settings as CallSettings;
 pub use tandem_switching::registrar::RegistrarLimits;
-pub use tandem_switching::routing::explain::{Explanation, Member, Outcome, Ring};
+pub use tandem_switching::routing::explain::{CallDestination, Explanation, Member, Outcome, Ring};
+pub use tandem_switching::routing::impact;
+pub use tandem_switching::routing::rating::below_cost::Loss;
 pub use tandem_transport::sip::{Certificate, ClientCertificate, Stream};

@@ -13,7 +13,9 @@ use tandem_state::billing::money::Money;
 use tandem_state::{Binding, CallId, Cause, Cdr, PhoneStatus, State, TenantId};
 use tandem_switching::call;
 use tandem_switching::routing::explain::{self, Explanation};
+use tandem_switching::routing::impact;
 use tandem_switching::routing::rating;
+use tandem_switching::routing::rating::below_cost::Loss;
 use tandem_transport::sip::Stream;
 
 use crate::calls::Calls;
@@ -120,6 +122,29 @@ impl Switch {
         } else {
             explain::explain(&ctx, tenant, from, to)
         }
+    }
+
+    /// Replays the calls of `cdrs` in `before`, and after a change.
+    pub fn impact(
+        &self,
+        before: &State,
+        change: &impact::Change<'_>,
+        cdrs: &mut dyn Iterator<Item = Cdr>,
+        is_over: &dyn Fn() -> bool,
+    ) -> impact::Impact {
+        impact::of_change(&self.handles.client.env.context(before), change, cdrs, is_over)
+    }
+
+    /// Visits the destinations that are sold below cost at a time, while `visit` returns true.
+    pub fn visit_losses(
+        &self,
+        view: &State,
+        at: tandem_state::ClusterTime,
+        visit: &mut dyn FnMut(Loss) -> bool,
+    ) {
+        let mut ctx = self.handles.client.env.context(view);
+        ctx.now.cluster = at;
+        rating::below_cost::visit_losses(&ctx, visit);
     }
 
     /// Re-rates a CDR with the rate decks as of the time `version`, for the tenant and each reseller above it.

@@ -23,18 +23,28 @@ struct Applied {
     dry_run: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    impact: Option<tandem_api::views::ImpactView>,
+}
+
+pub(super) struct ApplyOptions {
+    pub(super) dry_run: bool,
+    pub(super) impact: bool,
+    pub(super) at: Option<String>,
+    pub(super) prune: bool,
 }
 
 pub(super) async fn apply(
     client: Client,
     file: &Path,
-    dry_run: bool,
-    prune: bool,
+    ApplyOptions { dry_run, impact, at, prune }: ApplyOptions,
     format: Format,
 ) -> anyhow::Result<()> {
     let wanted = read(file)?;
     let send = async |dry_run: bool| -> anyhow::Result<Applied> {
-        let query = [("dry_run", bool_param(dry_run)), ("prune", bool_param(prune))];
+        let mut query = vec![("dry_run", bool_param(dry_run)), ("prune", bool_param(prune))];
+        query.extend(impact.then_some(("impact", "true")));
+        query.extend(at.as_deref().map(|at| ("at", at)));
         client.post("/v1/config", &query, &wanted).await.with_context(|| file.display().to_string())
     };
     if prune && !dry_run {
@@ -80,7 +90,10 @@ fn format_changes(applied: &Applied) -> String {
             let ignored = changes.split_inclusive('\n').filter(|line| line.contains("`tandem tenant stage`"));
             ignored.collect::<String>() + "nothing to change\n"
         }
-        (count, true) => format!("{changes}{count} would change; nothing was changed\n"),
+        (count, true) => {
+            let impact = super::impact::text(applied.impact.as_ref());
+            format!("{changes}{impact}{count} would change; nothing was changed\n")
+        }
         (count, false) => format!("{changes}{count} changed\n"),
     }
 }

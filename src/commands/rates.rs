@@ -48,7 +48,8 @@ pub(super) async fn import(client: Client, args: &ImportArgs) -> anyhow::Result<
         let columns = if args.dry_run { format_columns(&view.columns) } else { String::new() };
         let (changes, ignored, notes) =
             (format_changes(view), format_ignored(&view.columns), format_notes(&view.notes));
-        format!("{columns}{changes}{ignored}{notes}{}", format_summary(view, args.dry_run))
+        let impact = super::impact::text(view.impact.as_ref());
+        format!("{columns}{changes}{ignored}{notes}{impact}{}", format_summary(view, args.dry_run))
     })
 }
 

@@ -1,12 +1,16 @@
 //! Starts and stops this node's switch, and adapts it to the API's `Switch` trait.
 
+mod impact;
+
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tandem_actors::{
     CallHangupError, Explanation, Member, Outcome, Ring, ServiceAddresses, Services, TraceEntry, TraceFilter,
 };
-use tandem_api::views::{DecisionView, ExplainedMemberView, ExplanationView, StepView};
+use tandem_api::views::{
+    BelowCostView, DecisionView, ExplainedMemberView, ExplanationView, ImpactView, StepView,
+};
 use tandem_api::{
     BindingStatus, BindingsFuture, HangupError, HangupFuture, PhoneSocket, TraceFuture, TraceSelection,
     TracedMessage,
@@ -195,6 +199,19 @@ impl tandem_api::Switch for ApiAdapter {
         is_inbound: bool,
     ) -> Option<ExplanationView> {
         Some(explanation_view(self.running.get()?.rehearse(view, tenant, parties, is_inbound)))
+    }
+
+    fn impact(&self, trial: tandem_api::Trial<'_>) -> Option<ImpactView> {
+        Some(impact::of_trial(self.running.get()?, trial))
+    }
+
+    fn below_cost(
+        &self,
+        view: &State,
+        at: tandem_state::ClusterTime,
+        limit: usize,
+    ) -> Option<Vec<BelowCostView>> {
+        Some(impact::below_cost(self.running.get()?, view, at, limit))
     }
 
     fn readiness(&self) -> Result<(), String> {

@@ -7,6 +7,7 @@ mod credit;
 mod debits;
 mod dunning;
 mod e_invoices;
+mod impact;
 mod inbound;
 pub(crate) mod invoices;
 mod order_faults;

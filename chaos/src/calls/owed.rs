@@ -3,6 +3,7 @@
 
 mod call_centre;
 mod generated;
+mod impact;
 mod queues;
 mod reach;
 mod records;

@@ -5,6 +5,8 @@
 
 mod api;
 mod explain;
+#[cfg(test)]
+mod impact;
 mod log;
 mod media;
 mod mutant;

@@ -16,6 +16,7 @@ pub use tandem_api_core::api::{Api, Limits};
 pub use tandem_api_core::challenges::serve_challenges;
 pub use tandem_api_core::config_edge::HostEnv;
 pub use tandem_api_core::console::has_console;
+pub use tandem_api_core::impact::{Trial, Viewer};
 pub use tandem_api_core::importer::{Exchange, ImportError, ImportOptions, ImportView, Importer};
 pub use tandem_api_core::mailer::{LinkMail, MailFuture, Mailer};
 pub use tandem_api_core::metrics_access::MetricsAccess;

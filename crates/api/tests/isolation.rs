@@ -54,6 +54,7 @@ const NARROWED_ROUTES: &[&str] = &[
     "/v1/reports/tax",
     "/v1/cdrs",
     "/v1/invoices",
+    "/v1/impact",
     "/v1/issuers",
     "/v1/issuers/{key}",
     "/v1/plans",

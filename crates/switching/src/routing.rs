@@ -11,6 +11,7 @@ pub mod explain;
 pub(crate) mod fallback;
 pub(crate) mod feature_codes;
 pub(crate) mod handling;
+pub mod impact;
 pub(crate) mod label;
 pub(crate) mod moved_tenant;
 mod named_targets;

@@ -9,12 +9,14 @@ use tandem_api_core::api::{Api, Shared};
 use tandem_api_core::change::{JsonRequest, execute};
 use tandem_api_core::config_edge::HostEnv;
 use tandem_api_core::freshness::ReadConsistency;
+use tandem_api_core::impact::{self, Draft};
 use tandem_api_core::media_file::references;
 use tandem_api_core::problem::Problem;
 use tandem_api_core::query::{Path, Query};
 use tandem_api_core::response::JsonResponse;
 use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use tandem_api_core::session::Session;
+use tandem_api_core::views::ImpactView;
 use tandem_api_core::views::changes::FieldChange;
 use tandem_api_core::warnings::report;
 use tandem_state::bounds::CHANGES_MAX;
@@ -53,6 +55,12 @@ pub(crate) struct ApplyOptions {
     /// Also delete the entries that are missing from each list in the file. Fails if one of them has active calls.
     #[serde(default)]
     prune: bool,
+    /// With `dry_run`: replay recent calls against the changes, and report the effect.
+    #[serde(default)]
+    impact: bool,
+    /// With `impact`: when the changes would take effect (RFC 3339). If omitted, now.
+    #[param(format = DateTime)]
+    at: Option<String>,
 }
 
 /// The changes that an apply file made, or would make.
@@ -71,6 +79,9 @@ pub(crate) struct AppliedView {
     /// Example: `["device acme/001565aabbcc: keys names 109, which is not an extension"]`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
+    /// Impact. The effect on recent calls, if the request has asked for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    impact: Option<ImpactView>,
 }
 
 /// The references in a tenant's configuration that lead nowhere.
@@ -136,12 +147,16 @@ pub(crate) async fn apply(
     Query(options): Query<ApplyOptions>,
     JsonRequest { session, key, body: file }: JsonRequest<ApplyFile>,
 ) -> Result<JsonResponse<AppliedView>, Problem> {
-    let view = Arc::clone(&session.view);
+    if (options.impact && !options.dry_run) || (options.at.is_some() && !options.impact) {
+        return Err(Problem::bad_parameter("impact", "impact needs dry_run=true, and at needs impact=true"));
+    }
+    let at = impact::parse_start(&api, options.at.as_deref())?;
+    let (view, prune) = (Arc::clone(&session.view), options.prune);
     let planned = tokio::task::spawn_blocking(move || {
-        plan_changes(&file, &view, options.prune).map_err(|problem| paths::locate(problem, &file))
+        plan_changes(&file, &view, prune).map_err(|problem| paths::locate(problem, &file))
     })
     .await;
-    let ApplyPlan { lines, mut fields, mut warnings, busy, parts } =
+    let ApplyPlan { lines, mut fields, mut warnings, busy, parts, draft } =
         planned.map_err(|_| Problem::internal())??;
     let mut of_crms = Vec::new();
     let batches: Vec<&[PackedChange]> = parts.iter().flat_map(|part| part.chunks(CHECKED_AT_ONCE)).collect();
@@ -155,17 +170,21 @@ pub(crate) async fn apply(
     }
     tandem_api_core::resources::crm_check::check_changes(&session.view, &of_crms)?;
     if options.dry_run || (parts.is_empty() && key.is_none()) {
+        let impact = match draft {
+            _ if !options.impact => None,
+            Some(draft) => Some(draft.impact(&api, &session, at).await?),
+            None => return Err(with_active_calls(&busy)),
+        };
         return Ok(session.respond(AppliedView {
             changes: lines,
             fields,
             dry_run: options.dry_run,
             warnings,
+            impact,
         }));
     }
     if !busy.is_empty() {
-        let busy = busy.join(", ");
-        let detail = format!("cannot delete resources that have active calls: {busy}");
-        return Err(Problem::new(tandem_api_core::problem::ErrorCode::ActiveCalls, detail));
+        return Err(with_active_calls(&busy));
     }
     if parts.len() > 1 {
         if key.is_some() {
@@ -177,7 +196,7 @@ pub(crate) async fn apply(
         let position = written.map_err(|_| Problem::internal())??;
         return Ok(JsonResponse::ok(
             position,
-            AppliedView { changes: lines, fields, dry_run: false, warnings },
+            AppliedView { changes: lines, fields, dry_run: false, warnings, impact: None },
         ));
     }
     let keyed = key.is_some();
@@ -197,7 +216,15 @@ pub(crate) async fn apply(
         | Reply::Ended(_)
         | Reply::Entered(..) => lines,
     };
-    Ok(JsonResponse::ok(done.position, AppliedView { changes, fields, dry_run: false, warnings }))
+    Ok(JsonResponse::ok(
+        done.position,
+        AppliedView { changes, fields, dry_run: false, warnings, impact: None },
+    ))
+}
+
+fn with_active_calls(busy: &[String]) -> Problem {
+    let detail = format!("cannot delete resources that have active calls: {}", busy.join(", "));
+    Problem::new(tandem_api_core::problem::ErrorCode::ActiveCalls, detail)
 }
 
 /// The changes that an apply file would make.
@@ -208,6 +235,8 @@ struct ApplyPlan {
     busy: Vec<String>,
     /// The changes in a valid order, grouped into one part per command.
     parts: Vec<Vec<PackedChange>>,
+    /// `None` if active calls keep the changes from being tried.
+    draft: Option<Draft>,
 }
 
 fn unpack(changes: &[PackedChange]) -> Vec<ConfigChange> {
@@ -242,20 +271,21 @@ fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan
     }
     let changes = || parts.iter().flatten().filter_map(PackedChange::unpack);
     let preview = ReferenceReport { state: view, is_for_operator: true }.preview(changes());
-    let warnings = match preview {
+    let (warnings, draft) = match preview {
         Ok(after) => {
             let mut warnings =
                 ReferenceReport { state: &after, is_for_operator: true }.warnings(view, changes());
             let of_tenants = emergency_warnings(file, view, &after).filter(|one| !warnings.contains(one));
             warnings.extend(of_tenants.take(EMERGENCY_WARNINGS_MAX).collect::<Vec<_>>());
-            Message::texts(&warnings).into_iter().chain(staging_warnings(file, view)).collect()
+            let warnings = Message::texts(&warnings).into_iter().chain(staging_warnings(file, view));
+            (warnings.collect(), Some(Draft::new(view, after, changes())))
         }
         Err(refusal) if plan.busy.is_empty() => return Err(refusal.into()),
-        Err(_) => Vec::new(),
+        Err(_) => (Vec::new(), None),
     };
     let fields =
         changes().filter_map(|change| changed_fields(view, &change)).flatten().take(FIELDS_MAX).collect();
-    Ok(ApplyPlan { lines: plan.lines, fields, warnings, busy: plan.busy, parts })
+    Ok(ApplyPlan { lines: plan.lines, fields, warnings, busy: plan.busy, parts, draft })
 }
 
 /// `None` unless the change updates a resource.

@@ -25,6 +25,7 @@ pub mod freshness;
 mod gate;
 pub mod guards;
 pub mod idempotency;
+pub mod impact;
 pub mod importer;
 pub mod ledger;
 pub mod lists;

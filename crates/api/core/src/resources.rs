@@ -4,6 +4,7 @@
 mod completion;
 mod conditional;
 pub mod crm_check;
+pub(crate) mod impact;
 mod patch;
 pub mod printable;
 mod rights;
@@ -220,13 +221,24 @@ fn whole_body(
 pub async fn replace(
     api: &Api,
     kind: Kind,
-    Replacement { mut session, idempotency_key, tenant, key, mut body }: Replacement,
+    Replacement { mut session, idempotency_key, tenant, key, body }: Replacement,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
     if is_ownable(kind) && !session.is_operator() && !session.preconditions.is_conditional() {
         // On a stale view, a name that somebody else has taken could look free. A conditional write has caught up.
         session.view = api.consistent_view().await?;
     }
-    let known = match owner(&session, kind, &tenant) {
+    let (one, released) = admit(&session, kind, (&tenant, key), body)?;
+    store(api, &session, idempotency_key, (tenant, one), released).await
+}
+
+/// Parses a resource, and checks that the session may write it. Also returns a change that must come before it.
+fn admit(
+    session: &Session,
+    kind: Kind,
+    (tenant, key): (&str, String),
+    mut body: Fields,
+) -> Result<(Box<DynResource>, Option<ConfigChange>), Problem> {
+    let known = match owner(session, kind, tenant) {
         // The tenant is being created.
         Err(_) if kind == Kind::Tenant && session.require_operator().is_ok() => None,
         known => Some(known?),
@@ -242,18 +254,18 @@ pub async fn replace(
         session.require_other_user(&key)?;
     }
     if let Some((id, _)) = known.filter(|_| kind == Kind::ResalePrice) {
-        resale::check_price_owner(&session, id)?;
+        resale::check_price_owner(session, id)?;
     }
     let stored_key = (kind.info().normalize_key)(&key);
     let existing = known.and_then(|(id, _)| session.view.config().get(kind, id, &stored_key));
     let is_granted = (kind.info().is_operator_managed)(&stored_key) && existing.is_none();
     let is_resold_did = is_granted && kind == Kind::Number && session.identity.role == UserRole::Reseller;
     let resold_to = known.filter(|_| is_resold_did);
-    let released = resold_to.map(|(to, _)| resale::release_did(&session, to, &key, &mut body)).transpose()?;
+    let released = resold_to.map(|(to, _)| resale::release_did(session, to, &key, &mut body)).transpose()?;
     let mut one = parse_body(kind, body, key)?;
     if is_ownable(kind) && !session.is_operator() {
-        resale::owned::admit(&session, &mut *one, existing)?;
-        return store(api, &session, idempotency_key, (tenant, one), None).await;
+        resale::owned::admit(session, &mut *one, existing)?;
+        return Ok((one, None));
     }
     if is_granted && kind == Kind::Addon && !session.is_operator() {
         return Err(Problem::forbidden(
@@ -263,11 +275,11 @@ pub async fn replace(
     if kind == Kind::Tenant || (is_granted && released.is_none()) || one.needs_operator(existing) {
         session.require_operator()?;
     }
-    if !existing.is_none_or(|existing| is_visible(&session, existing)) {
+    if !existing.is_none_or(|existing| is_visible(session, existing)) {
         return Err(Problem::not_found(format!("no {} {}", kind.noun(), one.key())));
     }
-    check_paid_features(&session, &tenant, &*one)?;
-    store(api, &session, idempotency_key, (tenant, one), released).await
+    check_paid_features(session, tenant, &*one)?;
+    Ok((one, released))
 }
 
 fn check_paid_features(session: &Session, tenant: &str, one: &DynResource) -> Result<(), Problem> {

@@ -187,6 +187,7 @@ impl RouteTable {
             crate::console::add_to(&mut table);
             crate::staff::view_as::add_to(&mut table);
             crate::resources::add_to(&mut table);
+            crate::resources::impact::add_to(&mut table);
             add_routes(&mut table);
             table
         });

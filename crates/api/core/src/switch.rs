@@ -10,7 +10,8 @@ use tandem_state::{Binding, CallId, Cdr, ClusterTime, Flow, NodeId, Principal, S
 use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
 
-use crate::views::ExplanationView;
+use crate::impact::Trial;
+use crate::views::{BelowCostView, ExplanationView, ImpactView};
 
 /// The result of [`Switch::hangup`].
 pub type HangupFuture<'a> = Pin<Box<dyn Future<Output = Result<(), HangupError>> + Send + 'a>>;
@@ -52,7 +53,7 @@ pub enum HangupError {
     Refused(String),
 }
 
-/// The node's call control, as the API uses it. No method may block.
+/// The node's call control, as the API uses it. No method may block, unless it says so.
 pub trait Switch: Send + Sync {
     /// Hangs up a call on any node. Completes when the owner node has accepted the request.
     fn hangup(&self, call: CallId, by: Principal) -> HangupFuture<'_>;
@@ -82,6 +83,17 @@ pub trait Switch: Send + Sync {
         _parties: (&str, &str),
         _is_inbound: bool,
     ) -> Option<ExplanationView> {
+        None
+    }
+
+    /// Replays recent calls before and after a change. It blocks for seconds. `None` if this node does not handle calls.
+    fn impact(&self, _trial: Trial<'_>) -> Option<ImpactView> {
+        None
+    }
+
+    /// The first `limit` destinations that are sold below cost at a time. It blocks for seconds. `None` if this node does
+    /// not handle calls.
+    fn below_cost(&self, _view: &State, _at: ClusterTime, _limit: usize) -> Option<Vec<BelowCostView>> {
         None
     }
 

@@ -9,6 +9,7 @@ pub mod commerce;
 pub mod compliance;
 pub mod erasure;
 mod event;
+mod impact;
 mod import_column;
 pub mod integrations;
 pub mod messaging;
@@ -36,6 +37,7 @@ pub use calls::call::{BusyView, CallView, LegView, MoveView, OriginatedCallView}
 pub use calls::explain::{DecisionView, ExplainedMemberView, ExplanationView, SimulationView, StepView};
 pub use calls::parking::ParkedCallView;
 pub use event::{EventCallView, EventView, ResetView, catalogue as event_catalogue};
+pub use impact::{AffectedCallView, BelowCostView, CallEffect, CallFateView, ImpactView, TenantImpactView};
 pub use import_column::ImportColumnView;
 pub use messaging::voicemail::{GreetingView, GreetingsView, VoicemailView};
 pub use nodes::alert::{AlertKind, AlertSeverity, AlertView, render_alert};

@@ -2,6 +2,7 @@
 
 pub(crate) mod account;
 mod accounting;
+mod below_cost;
 mod charges;
 mod corrections;
 pub(crate) mod deck_rates;
@@ -14,6 +15,7 @@ use tandem_api_core::route_table::RouteTable;
 pub(super) fn add_to(table: &mut RouteTable) {
     account::add_to(table);
     accounting::add_to(table);
+    below_cost::add_to(table);
     charges::add_to(table);
     deck_rates::add_to(table);
     invoices::add_to(table);

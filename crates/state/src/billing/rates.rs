@@ -145,6 +145,11 @@ impl Rates {
         self.count_prefixes(&self.rows)
     }
 
+    /// Each prefix, shortest first.
+    pub fn prefixes(&self) -> impl Iterator<Item = String> {
+        by_prefix(&self.rows).filter_map(|rows| Some(prefix_of(rows.first()?.key)))
+    }
+
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }

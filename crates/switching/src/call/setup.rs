@@ -10,6 +10,7 @@ use tandem_sip::message::{HEADERS_MAX, LINE_MAX, Message};
 use tandem_sip::method::Method;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::transaction::ServerKey;
+use tandem_sip::uri::Uri;
 use tandem_state::calls::Timeline;
 use tandem_state::{
     Attempt, CallDirection, CallEpoch, CallId, Cause, Flow, InteractionId, LegId, LegRecord, NodeEpoch,
@@ -245,6 +246,14 @@ impl Call {
             });
         let is_inbound = setup.direction == CallDirection::Inbound;
         let did = is_inbound.then(|| super::dialled_did(setup.trunk_line.as_deref(), &setup.invite));
+        let mut timeline = Timeline::of_dialled(&did.unwrap_or_default());
+        timeline.note_account_code(&account_code);
+        let uri = Uri::parse(setup.invite.request_uri())
+            .ok()
+            .filter(|_| setup.direction == CallDirection::Outbound);
+        if let Some(digits) = uri.and_then(|uri| uri.number()) {
+            timeline.note_digits(crate::routing::without_hash(&digits), &setup.to.number);
+        }
         let info = CallInfo {
             id: setup.id,
             interaction: setup.interaction,
@@ -261,8 +270,7 @@ impl Call {
             replicates_invite: setup.replicates_invite,
         };
         let mut legs = Legs::new(info, setup.settings, caller, callees, setup.spare_ends);
-        legs.timeline = Timeline::of_dialled(&did.unwrap_or_default());
-        legs.timeline.note_account_code(&account_code);
+        legs.timeline = timeline;
         let flow = setup.position.map(|position| FlowRunner::at(position, caller_identity, setup.domain));
         let dialling = Dialling::new(max_forwards, setup.originate_to);
         Ok(Call::of_parts(legs, Attempts::new(attempt, inbound), dialling, flow.unwrap_or_default()))

@@ -208,7 +208,7 @@ fn first_in_flow(view: &State, tenant: TenantId, name: &str) -> Option<Vec<Strin
     let position = FlowPosition::first(Arc::clone(&flow), &view.tenant(tenant)?.timezone)?;
     let call = tandem_state::hours::Circumstances { state: view, tenant, now: view.time, caller: "" };
     let transcript = position.dry_run(
-        Now { cluster: view.time, ..Now::default() },
+        (Now { cluster: view.time, ..Now::default() }, ""),
         &|_, _| None,
         &|_| RingTurn::default(),
         &|lookup| call.look_up(lookup),

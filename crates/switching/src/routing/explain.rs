@@ -22,14 +22,14 @@ use crate::routing::feature_codes::FeatureCode;
 use crate::routing::handling::Approach;
 use crate::routing::rating::RatedCall;
 use crate::routing::screening::Screened;
-use crate::routing::{self, Route, feature_codes, trunks};
+use crate::routing::{self, NoRoute, Route, feature_codes, trunks};
 
 use outbound::{explain_outbound, explain_trunks, rated_call};
 use walk::Walk;
-pub use walk::{Member, Ring};
+pub use walk::{CallDestination, Member, Ring};
 
 /// The caller of an inbound call that withholds its number.
-const ANONYMOUS: &str = "anonymous";
+pub(super) const ANONYMOUS: &str = "anonymous";
 
 /// The name and finding of each step. The names are part of the API.
 type Steps = Vec<(&'static str, Message)>;
@@ -269,8 +269,21 @@ fn as_inbound(
 pub fn explain_inbound(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, to: &str) -> Explanation {
     let (mut steps, party) = (Vec::new(), Party { number: from.to_owned(), name: String::new() });
     let walk = Walk::new(ctx, tenant, &party, CallDirection::Inbound);
+    let routed = route_inbound(ctx, &mut steps, tenant, &party, to);
+    conclude(walk, steps, routed.map_err(|refused| refused.cause))
+}
+
+/// The decision on a carrier's call to one of the tenant's numbers.
+pub(super) fn route_inbound(
+    ctx: &NodeContext<'_>,
+    steps: &mut Steps,
+    tenant: TenantId,
+    caller: &Party,
+    to: &str,
+) -> Result<Route, NoRoute> {
+    let (from, callee) = (caller.number.as_str(), Party { number: to.to_owned(), name: String::new() });
     let callback = routing::emergency::callback(ctx.view, tenant, to);
-    let routed = if callback.is_some() {
+    let cause = if callback.is_some() {
         steps.push((
             "caller",
             message!(
@@ -278,26 +291,40 @@ pub fn explain_inbound(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, to: 
                 "{to} has made an emergency call, so this call counts as its callback"
             ),
         ));
-        Ok(Route::to_flow(Party { number: to.to_owned(), name: String::new() }, callback))
+        return Ok(Route::to_flow(callee, callback));
     } else if (Screened { trunk: None, presented: from, others: &[] }).is_blocked(ctx) {
         steps.push(("caller", message!(caller_screened(from), "the provider blocks calls from {from}")));
-        Err(Cause::Screened)
+        Cause::Screened
     } else if let Some(entry) = blocking_entry(ctx.view, tenant, from) {
         steps.push((
             "blocklist",
             message!(caller_blocked(entry, from), "the entry {entry} blocks calls from {from}"),
         ));
-        Err(Cause::CallerBlocked)
-    } else if is_at_limit(ctx, &mut steps, tenant) {
-        Err(Cause::LimitReached)
+        Cause::CallerBlocked
+    } else if is_at_limit(ctx, steps, tenant) {
+        Cause::LimitReached
     } else {
         let is_private = from == ANONYMOUS;
         let fallback =
-            Fallback::of(ctx, tenant, Caller { own: Some(&party), is_private, ..Caller::default() });
+            Fallback::of(ctx, tenant, Caller { own: Some(caller), is_private, ..Caller::default() });
         let call = Approach { fallback, is_private, ..Approach::direct(from) };
-        routing::route_inbound(ctx.view, ctx.here, tenant, call, to).map_err(|refused| refused.cause)
+        return routing::route_inbound(ctx.view, ctx.here, tenant, call, to);
     };
-    conclude(walk, steps, routed)
+    Err(NoRoute { to: callee, cause })
+}
+
+/// Follows a route as `explain` does, for a caller who sends `keys` as DTMF.
+pub(super) fn destination_of(
+    ctx: &NodeContext<'_>,
+    tenant: TenantId,
+    (caller, keys): (&Party, &str),
+    (direction, route): (CallDirection, &Route),
+) -> Result<CallDestination, Cause> {
+    let mut walk = Walk::new(ctx, tenant, caller, direction).with_keys(keys);
+    match outcome_of_route(&mut walk, &mut Steps::new(), None, route) {
+        Outcome::Refused(cause, _) => Err(cause),
+        _ => Ok(walk.into_destination()),
+    }
 }
 
 fn conclude(mut walk: Walk<'_>, mut steps: Steps, routed: Result<Route, Cause>) -> Explanation {

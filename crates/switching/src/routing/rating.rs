@@ -1,6 +1,7 @@
 //! Rating: looks up prices in rate decks and computes a call's first credit reservation. Covers outbound and inbound
 //! charges for tenants and resellers, and carrier costs.
 
+pub mod below_cost;
 mod carrier;
 
 pub use carrier::correct_carrier_cost;

@@ -12,7 +12,7 @@ pub(crate) mod source;
 
 pub(crate) use inbound::{CallerNumbers, called_did, caller_of, inbound_parties};
 pub use inbound::{InboundCall, identify_inbound};
-pub(crate) use lcr::{SkipReason, TrunkCandidate, candidates, is_full};
+pub(crate) use lcr::{SkipReason, TrunkCandidate, candidates, is_full, makes_loss};
 pub(crate) use next_hop::next_hop;
 pub(crate) use outbound::reroute;
 pub(crate) use redirect::redirect_targets;

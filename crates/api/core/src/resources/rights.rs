@@ -98,16 +98,33 @@ served! {
     Trunk: read Operator, write Operator, body JSON;
 }
 
-/// Whether a session may read this type as far as a limited role decides it.
-pub fn is_read_by_staff(session: &Session, kind: Kind, of_provider: bool) -> bool {
-    macro_rules! list_of {
+macro_rules! list_of {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
+        fn list_of(kind: Kind) -> &'static str {
+            match kind { $(Kind::$type => stringify!($list),)* }
+        }
+    };
+}
+tandem_state::for_each_resource!(list_of);
+
+/// The type that has the generic routes under this name of a path, such as `rate-decks`.
+pub(super) fn kind_of(list: &str, of_provider: bool) -> Option<Kind> {
+    let mut kinds = Vec::from_iter(of_provider.then_some(Kind::Tenant));
+    macro_rules! add {
         ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
-            fn list_of(kind: Kind) -> &'static str {
-                match kind { $(Kind::$type => stringify!($list),)* }
-            }
+            kinds.extend([$(Kind::$type),*]);
         };
     }
-    tandem_state::for_each_resource!(list_of);
+    if of_provider {
+        tandem_state::for_each_provider_resource!(add);
+    } else {
+        tandem_state::for_each_tenant_resource!(add);
+    }
+    kinds.into_iter().find(|kind| list_of(*kind).replace('_', "-") == list)
+}
+
+/// Whether a session may read this type as far as a limited role decides it.
+pub fn is_read_by_staff(session: &Session, kind: Kind, of_provider: bool) -> bool {
     session.identity.limited_to.is_none_or(|role| {
         let list = list_of(kind).replace('_', "-");
         let of_tenant = (!of_provider).then(|| format!("T/{list}"));

@@ -27,12 +27,12 @@ const READ_BY_BILLING: &str = "bank-accounts bank-balances bank-transfers closed
     exchange-rates issuers journal payments rate-decks rate-decks/*/rates rate-decks/*/versions reports/balances \
     reports/inventory reports/receivables reports/sales reports/tax T/billing-details T/invoice-preview T/invoice-preview/pdf \
     T/invoices/*/ubl T/payment-settings T/payments T/prices mandates debit-collections debit-collection-preview \
-    T/invoices/*/reissue T/statement T/statement/pdf tax-rules";
+    T/invoices/*/reissue T/statement T/statement/pdf tax-rules reports/below-cost";
 
 /// [`super::check_change`] limits the fields.
 const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blocklist T/changes/*/undo \
     T/extensions/* T/holiday-lists/* T/night-modes/*/state T/numbers/* T/queues/* T/reach/* T/ring-groups/* \
-    T/ring-groups/*/members/* T/agents/*/queues/* T/queues/*/agents/* T/extension-changes";
+    T/ring-groups/*/members/* T/agents/*/queues/* T/queues/*/agents/* T/extension-changes T/impact";
 
 const DELETED_BY_SUPPORT: &str = "bans/* line-tests/* T/queues/*/agents/*";
 
@@ -42,7 +42,8 @@ const WRITTEN_BY_BILLING: &str = "bank-statements bank-transfers/*/assign bank-t
     T/bank-transfers T/billing-details T/charges T/invoices T/invoices/*/credit-note-preview \
     T/invoices/*/credit-notes T/ledger T/payments/*/refunds T/prices/* T/quote T/rerate \
     T/standing/postpone-dunning T/write-offs T/mandate T/payments/*/return T/payments/*/undo-return \
-    debit-collections debit-collections/*/cancel debit-collections/*/confirm T/invoices/*/reissue tax-rules/*";
+    debit-collections debit-collections/*/cancel debit-collections/*/confirm T/invoices/*/reissue tax-rules/* \
+    impact";
 
 /// A collection file has the customers' IBANs, so a viewer does not get it.
 const DOWNLOADED_BY_BILLING: &str = "debit-collections/*/file";

@@ -3,12 +3,14 @@
 mod legacy;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Deserialize;
 use tandem_api_core::api::{Api, Shared};
 use tandem_api_core::change::{Upload, WriteRequest, execute};
 use tandem_api_core::freshness::ReadConsistency;
+use tandem_api_core::impact::Draft;
 use tandem_api_core::lists::{Listed, Listing};
 use tandem_api_core::page::List;
 use tandem_api_core::problem::Problem;
@@ -19,7 +21,7 @@ use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, hand
 use tandem_api_core::session::Session;
 use tandem_api_core::time::{parse_rfc3339, rfc3339};
 use tandem_api_core::views::{
-    ImportColumnView, LaterVersionView, PriceChangeView, RateImportView, RateVersionView,
+    ImpactView, ImportColumnView, LaterVersionView, PriceChangeView, RateImportView, RateVersionView,
 };
 use tandem_api_core::workers::blocking;
 use tandem_encoding::encode;
@@ -44,7 +46,7 @@ pub(crate) struct ImportOptions {
     /// corrects the carrier costs of the calls since then, in CDRs and reports. It changes no tenant's charges.
     #[param(format = DateTime)]
     since: Option<String>,
-    /// Report the price changes without importing.
+    /// Report the price changes and their effect on recent calls, without importing.
     #[serde(default)]
     dry_run: bool,
     /// Comma-separated mappings of a field to a column's header or number, such as `per_minute=Rate USD,prefix=2`. Use
@@ -116,7 +118,8 @@ pub(crate) async fn import(
     let previous = rates_before(&api, &session.view, &deck, sheet.first.since).await?;
     let (view, sheet) = blocking(move || (preview(&sheet, &previous), sheet)).await?;
     if options.dry_run {
-        return Ok(session.respond(view));
+        let impact = impact_of(&api, &session, &deck, sheet).await?;
+        return Ok(session.respond(RateImportView { impact, ..view }));
     }
     let is_immediate = options.since.is_none() && sheet.first.since == since;
     let (tables, loaded) = store(&api, &session.view, &deck, sheet, is_immediate).await?;
@@ -138,6 +141,29 @@ pub(crate) async fn import(
         tokio::time::sleep(Duration::from_millis(loaded.plus_ms(SKEW_MS).since_ms(api.cluster.now()))).await;
     }
     Ok(JsonResponse::ok(done.position, RateImportView { since: rfc3339(since), ..view }))
+}
+
+/// The effect of a sheet's versions on recent calls. `None` if this node handles no calls.
+async fn impact_of(
+    api: &Api,
+    session: &Session,
+    deck: &str,
+    sheet: RateSheet,
+) -> Result<Option<ImpactView>, Problem> {
+    if api.switch.readiness().is_err() {
+        return Ok(None);
+    }
+    let (at, mut changes, mut files) = (sheet.first.since, Vec::new(), Vec::new());
+    for (nth, Version { since, rates }) in (0_u128..).zip(std::iter::once(sheet.first).chain(sheet.later)) {
+        // The file is not stored, so any hash that no other file has will do.
+        let mut file = FileHash([0; 32]);
+        file.0.iter_mut().zip(nth.to_le_bytes()).for_each(|(byte, of_nth)| *byte = of_nth);
+        let (id, rows) = (RateTable::id_of(deck, since), row_count(&rates));
+        let table = RateTable { id, deck: deck.to_owned(), since, rows, file, backdated_until: None };
+        changes.push(ConfigChange::put("", table));
+        files.push((file, Arc::new(rates)));
+    }
+    Draft::of(session, changes)?.with_rates(files).impact(api, session, Some(at)).await.map(Some)
 }
 
 fn effective_time(since: Option<&str>, now: ClusterTime) -> Result<ClusterTime, Problem> {

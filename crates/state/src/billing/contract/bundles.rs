@@ -126,6 +126,31 @@ impl MinuteBundle {
         common.plans_of(tenant).flat_map(|plan| plan.minute_bundles.iter().flatten())
     }
 
+    fn monthly_s(&self, common: &Common, tenant: TenantId) -> u64 {
+        let units = match self.per {
+            BundleUnit::Account => 1,
+            BundleUnit::Extension => common.all_of::<Extension>(tenant).count() as u64,
+        };
+        u64::from(self.minutes) * 60 * units
+    }
+
+    /// The free seconds of a whole month that cover a number, in the order of their use: each bundle, and then the
+    /// plan's `free_minutes`, which have no name.
+    pub fn of_month<'a>(common: &'a Common, tenant: TenantId, to: Destination<'_>) -> Vec<(&'a str, u64)> {
+        let rules = common.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
+        let home = rules.map_or("", |rules| &rules.country);
+        let mut found: Vec<(&str, u64)> = Vec::new();
+        for bundle in MinuteBundle::of(common, tenant).filter(|one| one.covers(to, home)) {
+            let pooled = MinuteBundle::of(common, tenant).filter(|one| one.name == bundle.name);
+            if found.iter().all(|(name, _)| *name != bundle.name) {
+                found.push((&bundle.name, pooled.map(|one| one.monthly_s(common, tenant)).sum()));
+            }
+        }
+        let plan = common.free_plan(tenant).filter(|plan| plan.free_classes.contains(&to.class));
+        found.extend(plan.map(|plan| ("", u64::from(plan.free_minutes) * 60)));
+        found
+    }
+
     /// `home` is the calling code of the tenant's country.
     fn covers(&self, Destination { number, class, is_mobile }: Destination<'_>, home: &str) -> bool {
         let is_abroad =
@@ -214,11 +239,7 @@ impl Billing {
         let mut wanted: BTreeMap<&str, u64> =
             account.contracts.pools.keys().map(|name| (&**name, 0)).collect();
         for bundle in MinuteBundle::of(common, tenant) {
-            let units = match bundle.per {
-                BundleUnit::Account => 1,
-                BundleUnit::Extension => common.all_of::<Extension>(tenant).count() as u64,
-            };
-            *wanted.entry(&bundle.name).or_default() += u64::from(bundle.minutes) * 60 * units;
+            *wanted.entry(&bundle.name).or_default() += bundle.monthly_s(common, tenant);
         }
         let changed = |(name, monthly_s): (&str, u64)| {
             let pool = account.contracts.pools.get(name).copied().unwrap_or_default();

@@ -162,7 +162,16 @@ pub struct Timeline {
     /// For the call's outbound CDRs.
     #[n(120)]
     account_code: String,
+    /// The form in which a user has dialled an external number, such as `90XXXXXXXXXX`. Each `X` stands for one of the
+    /// last digits of the call's `to`, so an erasure finds no number here.
+    #[n(121, since = 7)]
+    dialled_as: String,
 }
+
+/// The most characters that a user may dial before the digits of the E.164 number, for [`Timeline::note_digits`].
+const DIALLED_PREFIX_MAX: usize = 8;
+/// With fewer digits in common, the dialled number is not a form of the E.164 number.
+const KEPT_DIGITS_MIN: usize = 4;
 
 impl Timeline {
     /// The timeline of a call to this number, such as the DID of an inbound call.
@@ -176,6 +185,23 @@ impl Timeline {
 
     pub fn account_code(&self) -> &str {
         &self.account_code
+    }
+
+    /// Notes how a user has dialled the external number `to`.
+    pub fn note_digits(&mut self, digits: &str, to: &str) {
+        let kept = digits.bytes().rev().zip(to.bytes().rev()).take_while(|(one, other)| one == other).count();
+        let prefix = digits.get(..digits.len() - kept).filter(|prefix| prefix.len() <= DIALLED_PREFIX_MAX);
+        if let Some(prefix) = prefix.filter(|_| digits != to && kept >= KEPT_DIGITS_MIN) {
+            self.dialled_as = format!("{prefix}{}", "X".repeat(kept));
+        }
+    }
+
+    /// The digits that a user has dialled for `to`. Without a note of them, it is `to` itself.
+    pub fn digits_for(&self, to: &str) -> String {
+        let prefix = self.dialled_as.trim_end_matches('X');
+        let kept = self.dialled_as.len() - prefix.len();
+        let rest = to.len().checked_sub(kept).and_then(|start| to.get(start..)).filter(|_| kept > 0);
+        rest.map_or_else(|| to.to_owned(), |rest| format!("{prefix}{rest}"))
     }
 
     /// The first account code of a call stays.
@@ -219,6 +245,9 @@ impl Timeline {
             self.dialled = truncate(&other.dialled, PARTY_NUMBER_MAX).to_owned();
         }
         self.note_account_code(&other.account_code);
+        if self.dialled_as.is_empty() {
+            self.dialled_as = truncate(&other.dialled_as, PARTY_NUMBER_MAX).to_owned();
+        }
         self.is_truncated |= other.is_truncated;
         for entry in other.entries.iter().take(TIMELINE_MAX) {
             self.note(entry.after_ms, entry.decision.clone());

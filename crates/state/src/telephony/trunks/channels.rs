@@ -39,6 +39,11 @@ pub(super) fn is_new(former: Option<&Call>, attempt: &Attempt) -> bool {
 }
 
 impl Trunks {
+    /// These tables as they would be without any active call, for a dry run.
+    pub fn without_calls(&self) -> Trunks {
+        Trunks { channels_in_use: Default::default(), ..self.clone() }
+    }
+
     /// Checks that each trunk has a free channel for a new outbound attempt or an inbound call. Emergency calls are
     /// exempt.
     pub(crate) fn check_trunk_channels(

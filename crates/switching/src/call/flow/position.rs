@@ -542,17 +542,17 @@ impl FlowPosition {
         [TRANSFER, ORIGINATE_FLOW, PIN_PROTECTED].contains(&self.flow.name.as_str())
     }
 
-    /// Simulates the flow for a caller who calls at `now` and sends no DTMF.
+    /// Simulates the flow for a caller who calls at `now` and sends `keys` as DTMF.
     pub(crate) fn dry_run(
         &self,
-        now: Now,
+        (now, keys): (Now, &str),
         unanswered: tandem_callflow::simulation::Unanswered<'_>,
         ring_group: &dyn Fn(&tandem_callflow::TurnRequest) -> tandem_callflow::RingTurn,
         look_up: &dyn Fn(&tandem_callflow::Lookup) -> tandem_callflow::Fact,
     ) -> Vec<TranscriptLine> {
         let caller = SimulatedCaller {
             at: self.local_time(now),
-            keys: "",
+            keys,
             unanswered,
             ring_group,
             extensions: &tandem_callflow::SearchResult::nothing,

@@ -1,7 +1,7 @@
 //! Takes an explained call through its call flows. Each number is resolved by the code that resolves it for a real
 //! call, and the first party that rings answers.
 
-use tandem_callflow::simulation::{AGENT_ANSWERS, ringing_text};
+use tandem_callflow::simulation::{AGENT_ANSWERS, TranscriptLine, ringing_text};
 use tandem_callflow::{Progress, TurnRequest};
 use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::config::{Extension, Queue};
@@ -38,6 +38,15 @@ pub enum Ring {
     Skipped(String),
 }
 
+/// Where a call goes, in a form that tells two routes apart.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CallDestination {
+    /// Each party, queue, conference or mailbox that a call flow sends it to.
+    pub steps: Vec<Message>,
+    /// The numbers that it rings or passes over, after forwards.
+    pub parties: Vec<String>,
+}
+
 pub(super) struct Walk<'a> {
     pub(super) ctx: &'a NodeContext<'a>,
     pub(super) tenant: TenantId,
@@ -45,6 +54,11 @@ pub(super) struct Walk<'a> {
     pub(super) direction: CallDirection,
     members: Vec<Member>,
     flows: usize,
+    /// The DTMF that the caller has yet to send.
+    keys: &'a str,
+    /// The steps at which the call has come to a party, a queue, a conference or a mailbox, in all its flows.
+    arrivals: Vec<Message>,
+    last_prompt: Option<Message>,
 }
 
 impl<'a> Walk<'a> {
@@ -54,7 +68,30 @@ impl<'a> Walk<'a> {
         caller: &'a Party,
         direction: CallDirection,
     ) -> Self {
-        Walk { ctx, tenant, caller, direction, members: Vec::new(), flows: 0 }
+        let (members, arrivals) = (Vec::new(), Vec::new());
+        Walk { ctx, tenant, caller, direction, members, flows: 0, keys: "", arrivals, last_prompt: None }
+    }
+
+    pub(super) fn with_keys(self, keys: &'a str) -> Self {
+        Walk { keys, ..self }
+    }
+
+    /// Where the call has gone. A call that reaches nobody ends with the last prompt that the caller hears.
+    pub(super) fn into_destination(self) -> CallDestination {
+        let steps = if self.arrivals.is_empty() { Vec::from_iter(self.last_prompt) } else { self.arrivals };
+        CallDestination { steps, parties: self.members.into_iter().map(|one| one.number).collect() }
+    }
+
+    fn note_arrival(&mut self, line: &TranscriptLine) {
+        match &*line.text.code {
+            "hears" | "hears_speech" => self.last_prompt = Some(line.text.clone()),
+            "presses" => self.keys = self.keys.get(1..).unwrap_or_default(),
+            "rings" => self.arrivals.push(ringing_text(&line.dialled, false)),
+            "waits_in_queue" | "asks_to_join" | "leaves_voicemail" | "receives_fax" | "continues_in" => {
+                self.arrivals.push(line.text.clone());
+            }
+            _ => {}
+        }
     }
 
     pub(super) fn into_members(self) -> Vec<Member> {
@@ -80,10 +117,11 @@ impl<'a> Walk<'a> {
         let ring_group = |request: &TurnRequest| view.ring_groups.next_turn(view, tenant, request);
         let call =
             Circumstances { state: view, tenant, now: self.ctx.now.cluster, caller: &self.caller.number };
-        let transcript =
-            start.dry_run(self.ctx.now, &unanswered, &ring_group, &|lookup| call.look_up(lookup));
+        let transcript = start
+            .dry_run((self.ctx.now, self.keys), &unanswered, &ring_group, &|lookup| call.look_up(lookup));
         let mut queue: Option<FlowPosition> = None;
         for line in transcript.into_iter().take(FLOW_STEPS_MAX) {
+            self.note_arrival(&line);
             line.logged_out
                 .iter()
                 .for_each(|one| self.note(one, Ring::Skipped("logged_out".to_owned()), None));

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 
 use tandem_state::archive::Stream;
-use tandem_state::billing::money::Money;
+use tandem_state::billing::money::{Money, Tariff};
 use tandem_state::billing::rates::TYPICAL_CALL_S;
 use tandem_state::config::{RateDeck, Trunk, check_e164};
 use tandem_state::emergency::registration::address_trunk;
@@ -212,6 +212,18 @@ fn shuffle_by_weight(equal: &mut [TrunkCandidate<'_>], seed: &mut u64) {
 /// The call durations that must not make a loss. Fees dominate the short one, and the per-minute price the long one.
 const COMPARED_DURATIONS_S: [u32; 3] = [60, TYPICAL_CALL_S, 3_600];
 
+/// Whether a call can cost more than its price. Each tariff comes with its currency. Two currencies that lack an
+/// exchange rate are not compared.
+pub(crate) fn makes_loss(
+    view: &State,
+    (price, sold_in): (Tariff, &str),
+    (cost, bought_in): (Tariff, &str),
+) -> bool {
+    COMPARED_DURATIONS_S.into_iter().any(|seconds| {
+        price.price(seconds) < cost.price(seconds).and_then(|cost| view.convert(cost, bought_in, sold_in))
+    })
+}
+
 fn evaluate<'a>(
     ctx: &NodeContext<'a>,
     tenant: TenantId,
@@ -236,14 +248,9 @@ fn evaluate<'a>(
     // The provider's revenue comes from its direct customer, which is the reseller if there is one.
     let charge = charge.map(|charge| charge.reseller_charges().last().map_or(charge, |level| &level.charge));
     let retail = charge.and_then(|charge| ctx.view.find::<RateDeck>(TenantId::PROVIDER, &charge.deck));
-    // Prices in two currencies that lack an exchange rate are not compared.
-    let is_below = retail.is_some_and(|retail| {
-        let loses = |seconds: u32| {
-            let cost = rate.tariff().price(seconds);
-            let cost = cost.and_then(|cost| ctx.view.convert(cost, &deck.currency, &retail.currency));
-            charge.and_then(|charge| charge.tariff.price(seconds)) < cost
-        };
-        !retail.below_cost && COMPARED_DURATIONS_S.into_iter().any(loses)
+    let is_below = retail.zip(charge).is_some_and(|(retail, charge)| {
+        let (price, cost) = ((charge.tariff, &*retail.currency), (rate.tariff(), &*deck.currency));
+        !retail.below_cost && makes_loss(ctx.view, price, cost)
     });
     let refused = full.or_else(|| is_below.then_some(SkipReason::BelowCost));
     (Some((deck.currency.as_str(), rate.typical_cost())), refused)

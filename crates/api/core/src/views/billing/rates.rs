@@ -45,6 +45,9 @@ pub struct RateImportView {
     /// Later versions. One version for each later date at which rows of the file start or end.
     #[serde(default)]
     pub later: Vec<LaterVersionView>,
+    /// Impact. In a dry run, the effect of all these versions on recent calls. Omitted at a node that handles no calls.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub impact: Option<crate::views::ImpactView>,
 }
 
 /// One page of a rate deck's rates.

@@ -77,3 +77,17 @@ fn an_erasure_removes_a_number_that_only_the_timeline_has() {
     assert!(!format!("{record:?}").contains(MOBILE));
     assert!(!person.blank(&mut record));
 }
+
+#[test]
+fn the_dialled_form_of_a_number_is_kept_without_its_digits() {
+    let to = "+442079460123";
+    for digits in ["02079460123", "902079460123", "00442079460123", "79460123", "*6702079460123", to] {
+        let mut timeline = Timeline::default();
+        timeline.note_digits(digits, to);
+        assert_eq!(timeline.digits_for(to), digits);
+        assert!(!format!("{timeline:?}").contains("0123"), "{timeline:?}");
+    }
+    let mut speed_dial = Timeline::default();
+    speed_dial.note_digits("*013", to);
+    assert_eq!(speed_dial, Timeline::default());
+}
