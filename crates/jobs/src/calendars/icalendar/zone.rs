@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 use calcard::common::PartialDateTime;
 use calcard::common::timezone::Tz;
 use calcard::icalendar::{ICalendar, ICalendarComponent, ICalendarEntry, ICalendarProperty};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 
 use super::property::{extension_text, value};
 use super::rule;
@@ -16,8 +18,6 @@ const CUSTOM_ZONES_MAX: usize = 16;
 const OBSERVANCES_MAX: usize = 500;
 /// The most offset changes that the rules of one zone produce. Outlook's rules start in 1601.
 const CHANGES_MAX: usize = 4_000;
-/// Exceeds the step of a daylight saving change.
-const BEFORE_CHANGE_S: i64 = 3 * 3_600;
 
 /// Maps the local time of each change to the new UTC offset, both in seconds.
 type Changes = BTreeMap<i64, i64>;
@@ -43,8 +43,7 @@ impl Time<'_> {
     /// section 3.3.5).
     pub(super) fn unix_s(self) -> i64 {
         let offset_s = match self.zone {
-            Zone::Named(zone) => named_offset_s(zone, self.local_s)
-                .or_else(|| named_offset_s(zone, self.local_s - BEFORE_CHANGE_S)),
+            Zone::Named(zone) => named_offset_s(zone, self.local_s),
             Zone::Custom(changes) => {
                 let latest = changes.range(..=self.local_s).next_back();
                 latest.or(changes.first_key_value()).map(|(_, offset_s)| *offset_s)
@@ -59,7 +58,14 @@ impl Time<'_> {
     }
 }
 
+/// `calcard` only finds a zone's IANA name. The rules are those that opening hours and invoices use, because the copy
+/// in `calcard` is not kept current.
 fn named_offset_s(zone: Tz, local_s: i64) -> Option<i64> {
+    let name = zone.name().filter(|_| matches!(zone, Tz::Tz(_)));
+    if let Some(rules) = name.and_then(|name| TimeZone::get(&name).ok()) {
+        let local = TimeZone::UTC.to_datetime(Timestamp::from_second(local_s).ok()?);
+        return Some(local_s - rules.to_timestamp(local).ok()?.as_second());
+    }
     Some(local_s - PartialDateTime::from_naive_timestamp(local_s).to_date_time_with_tz(zone)?.timestamp())
 }
 
@@ -136,4 +142,27 @@ fn offset_s(observance: &ICalendarComponent) -> Option<i64> {
     let offset = value(observance, &ICalendarProperty::Tzoffsetto)?.as_partial_date_time()?;
     let minutes = i64::from(offset.tz_hour?) * 60 + i64::from(offset.tz_minute.unwrap_or(0));
     Some(minutes * if offset.tz_minus { -60 } else { 60 })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_named_zone_has_the_offsets_that_opening_hours_use() {
+        for name in jiff::tz::db().available().map(|name| name.as_str().to_owned()) {
+            let Ok(zone @ Tz::Tz(_)) = name.parse::<Tz>() else { continue };
+            let rules = TimeZone::get(&zone.name().unwrap()).unwrap();
+            for local in ["2027-01-15T12:00", "2027-07-15T12:00"] {
+                let local: jiff::civil::DateTime = local.parse().unwrap();
+                let local_s = TimeZone::UTC.to_timestamp(local).unwrap().as_second();
+                let time = Time { local_s, zone: Zone::Named(zone), is_date: false };
+                assert_eq!(
+                    time.unix_s(),
+                    rules.to_timestamp(local).unwrap().as_second(),
+                    "{name} at {local}"
+                );
+            }
+        }
+    }
 }
