@@ -29,6 +29,8 @@ async fn support_repairs_settings_but_sends_nothing_out_of_the_tenant() {
         (ANN, json!({"do_not_disturb": true, "forward": {"no_answer": "102"}}), 200),
         (ANN, json!({"forward": {"always": "07700900999"}}), 403),
         (ANN, json!({"forward": {"always": "+447700900101", "busy": null}}), 403),
+        (ANN, json!({"forward": {"busy": null}}), 200),
+        (ANN, json!({"forward": {"busy": "+447700900101"}}), 403),
         (ANN, json!({"password": "another-long-secret"}), 403),
         (ANN, json!({"pin": "4711"}), 403),
         (ANN, json!({"email": "sam@provider.example"}), 403),

@@ -30,13 +30,17 @@ pub fn check_change(session: &Session, change: &ConfigChange) -> Result<(), Prob
         all.retain(|(_, to)| {
             to.starts_with('+') || (leads_out(view, owner, to) && !is_internal(view, owner, to))
         });
-        all.sort_unstable();
         Vec::from_iter(all.into_iter().map(|(name, to)| [name, to].map(str::to_owned)))
+    };
+    // Removing an external number sends no call outside, and is the first step against fraud.
+    let has_new = |name: &str| {
+        let known = outside(before.get(name));
+        outside(after.get(name)).iter().any(|number| !known.contains(number))
     };
     for name in before.keys().chain(after.keys()).filter(|name| before.get(*name) != after.get(*name)) {
         let is_in = |fields: &[&str]| fields.contains(&name.as_str());
         let what = match is_in(marked.support_internal) {
-            true if outside(before.get(name)) != outside(after.get(name)) => "an external number in ",
+            true if has_new(name) => "an external number in ",
             false if !is_in(marked.support) => "",
             _ => continue,
         };
