@@ -87,6 +87,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("tenants_tenant_mailboxes_key", (tenant, "290"), example("SharedMailbox", "number")),
         ("tenants_tenant_rooms_key", (tenant, "board"), example("Room", "name")),
         ("tenants_tenant_ring_groups_key", (tenant, "front"), example("RingGroup", "name overflow")),
+        ("tenants_tenant_rotas_key", (tenant, "on-call"), example("Rota", "name overflow shifts escalation")),
         ("tenants_tenant_chat_groups_key", (tenant, "sales"), example("ChatGroup", "name")),
         ("tenants_tenant_stream_tokens_key", (tenant, "bot"), example("StreamToken", "name")),
         ("tenants_tenant_recorders_key", (tenant, "archive"), example("Recorder", "name", uri="sip:127.0.0.1:9")),

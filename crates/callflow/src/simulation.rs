@@ -11,7 +11,7 @@ use crate::step::{
     Action, AdmissionResult, Event, MailboxAction, MailboxRequest, QueueDecision, Step, WebhookReply,
 };
 use crate::step::{ExtensionSearch, SearchResult};
-use crate::step::{RingTurn, Setting, TurnRequest, WantedTurn};
+use crate::step::{ROTA_TARGET, RingTurn, Setting, TurnRequest, WantedTurn};
 use crate::{Fact, Lookup, Message, QueueExits, QueueStatus, message};
 
 /// The outcome of dialling these numbers in this step, such as `busy`, or `None` if one of them answers. A queue dials
@@ -163,12 +163,11 @@ fn simulate_action(
         }
         Action::RequestTurn(request) => {
             let is_first = request.cursor.passed == 0 && request.wanted == WantedTurn::Next;
-            let what = is_first.then(|| {
-                message!(
-                    reaches_group(group = request.group),
-                    "the call reaches the ring group {}",
-                    request.group
-                )
+            let what = is_first.then(|| match request.group.strip_prefix(ROTA_TARGET) {
+                Some(rota) => message!(reaches_rota(rota), "the call reaches the rota {rota}"),
+                None => {
+                    message!(reaches_group(group = request.group), "the call reaches the ring group {group}")
+                }
             });
             (what, event(Event::RingTurn(Box::new((caller.ring_group)(&request)))))
         }
@@ -178,7 +177,11 @@ fn simulate_action(
             None,
         ),
         Action::Overflow { group, .. } => {
-            (Some(message!(overflows(group), "no member answers, so the ring group {group} overflows")), None)
+            let what = match group.strip_prefix(ROTA_TARGET) {
+                Some(rota) => message!(rota_overflows(rota), "nobody answers, so the rota {rota} overflows"),
+                None => message!(overflows(group), "no member answers, so the ring group {group} overflows"),
+            };
+            (Some(what), None)
         }
         Action::Dial { to, .. } => {
             if let Some(target) = named_target(&to) {
@@ -356,6 +359,7 @@ pub fn continuing_text(kind: &str, name: &str) -> Option<Message> {
         "flow" => "call flow",
         "queue" => "queue",
         "ring_group" => "ring group",
+        "rota" => "rota",
         "room" => "conference",
         "voicemail" => "mailbox",
         _ => return None,

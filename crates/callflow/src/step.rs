@@ -58,6 +58,7 @@ pub use room::{
 };
 pub use say::Say;
 pub use schedule::{OpeningHours, Schedule};
+pub use dial::ROTA_TARGET;
 pub use set::{ForwardCondition, Setting};
 pub(crate) use stream::simulate as simulate_stream;
 pub use stream::{Stream, StreamFormat, StreamTracks, StreamUpdate};
@@ -127,6 +128,7 @@ pub enum ResourceRef<'a> {
     Prompt(&'a Prompt),
     Queue(&'a str),
     RingGroup(&'a str),
+    Rota(&'a str),
     Conference(&'a str),
     StreamToken(&'a str),
     NightMode(&'a str),

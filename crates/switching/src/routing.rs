@@ -38,7 +38,7 @@ pub use targets::resolve_targets;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tandem_state::config::{Conference, NumberTarget, Queue, RingGroup};
+use tandem_state::config::{Conference, NumberTarget, Queue, RingGroup, Rota};
 use tandem_state::numbers::dial_plan::is_short;
 use tandem_state::numbers::service;
 use tandem_state::{CallDirection, Cause, Flow, NodeId, Party, State, TenantId};
@@ -323,6 +323,11 @@ fn find_route(
             let title = state.find::<RingGroup>(tenant, name).map(RingGroup::title).unwrap_or_default();
             let to = Party { number: number.number.clone(), name: title.to_owned() };
             return served(to, FlowPosition::ring_group(name));
+        }
+        Some((number, NumberTarget::Rota(name))) => {
+            let title = state.find::<Rota>(tenant, name).map(Rota::title).unwrap_or_default();
+            let to = Party { number: number.number.clone(), name: title.to_owned() };
+            return served(to, FlowPosition::rota(name));
         }
         Some((_, NumberTarget::Mailbox(mailbox))) if refuses(mailbox) => {
             return Err(unknown(Cause::Declined));

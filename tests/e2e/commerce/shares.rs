@@ -119,6 +119,7 @@ fn plan(share: Share, url: &str) -> (Option<u32>, Fill) {
         Share::KeyProfiles => (None, put("key-profiles/k#", json!({}))),
         Share::Locations => (None, put("locations/l#", json!({"callback": DID, "address": address}))),
         Share::NightModes => (None, put("night-modes/n#", json!({}))),
+        Share::Rotas => (None, put("rotas/r#", json!({"members": ["+447700900123"]}))),
         Share::HolidayLists => (None, put("holiday-lists/h#", json!({}))),
         Share::ChatGroups => (None, put("chat-groups/g#", json!({"members": ["101"]}))),
         Share::StreamTokens => (None, put("stream-tokens/s#", json!({"secret": secret}))),

@@ -235,6 +235,9 @@ pub(super) fn target_label(view: &State, tenant: TenantId, target: &NumberTarget
         NumberTarget::Flow(name) => ("call flow", name, view.find(tenant, name).map(Callflow::label)),
         NumberTarget::Queue(name) => ("queue", name, view.find(tenant, name).map(Queue::label)),
         NumberTarget::RingGroup(name) => ("ring group", name, view.find(tenant, name).map(group_label)),
+        NumberTarget::Rota(name) => {
+            ("rota", name, view.find(tenant, name).map(tandem_state::config::Rota::title))
+        }
         NumberTarget::Room(name) => ("conference", name, view.find(tenant, name).map(Conference::label)),
     };
     format!("{noun} {}", label.unwrap_or(name))

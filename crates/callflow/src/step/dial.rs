@@ -11,7 +11,7 @@ use crate::duration::Span;
 use crate::graph::Then;
 use crate::{Reason, reason};
 
-/// Rings a ring group, or up to ten extensions: all together, one after another, or staggered. The first to answer gets
+/// Rings a ring group, a rota, or up to ten extensions: all together, one after another, or staggered. The first to answer gets
 /// the call, and the call flow ends.
 ///
 /// An extension's forwards for `always`, `busy` and `unreachable` ring their target in its place. In a group, a forward
@@ -24,7 +24,7 @@ use crate::{Reason, reason};
 /// - `busy`: an extension was busy.
 /// - `unreachable`: no extension could be reached, for example because none is registered.
 ///
-/// An outcome without a next step uses that of `no_answer`. Without either, a ring group's `overflow` applies.
+/// An outcome without a next step uses that of `no_answer`. Without either, the group's or the rota's `overflow` applies.
 ///
 /// Example: `{"to": ["101", "102"], "ring": "20s"}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
@@ -59,7 +59,14 @@ pub struct Dial {
     #[n(110, since = 5)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub ring_group: String,
+    /// Rota. The name of the on-call rota to ring, in place of all other settings. Example: `"on-call"`.
+    #[n(111, since = 7)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub rota: String,
 }
+
+/// Before a name, it makes a target or a [`group::TurnRequest`] mean a rota. No ring group's name has a colon.
+pub const ROTA_TARGET: &str = "rota:";
 
 /// How far a step follows the call forwarding of the extensions that it rings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -143,6 +150,11 @@ impl Kind for Dial {
     const OUTCOMES: &'static str = "busy, declined, no_answer, unreachable";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
+        if !self.rota.is_empty() {
+            let is_alone = *self == Dial { rota: self.rota.clone(), ..Dial::default() };
+            let why = || reason!(NotApplicable, "`rota` cannot be combined with other settings");
+            return if is_alone { Ok(()) } else { Err(why()) };
+        }
         if !self.ring_group.is_empty() {
             let is_alone = *self == Dial { ring_group: self.ring_group.clone(), ..Dial::default() };
             let why = || reason!(NotApplicable, "`ring_group` cannot be combined with other settings");
@@ -178,12 +190,16 @@ impl Kind for Dial {
 
     fn references(&self) -> Vec<ResourceRef<'_>> {
         let group = (!self.ring_group.is_empty()).then_some(ResourceRef::RingGroup(&self.ring_group));
-        self.to.iter().map(|number| ResourceRef::Extension(number)).chain(group).collect()
+        let rota = (!self.rota.is_empty()).then_some(ResourceRef::Rota(&self.rota));
+        self.to.iter().map(|number| ResourceRef::Extension(number)).chain(group).chain(rota).collect()
     }
 
     fn handle_event(&self, state: &mut StepState, event: Event, then: &Then) -> Vec<Action> {
         if !self.ring_group.is_empty() {
             return group::handle_event(&self.ring_group, state, event, then);
+        }
+        if !self.rota.is_empty() {
+            return group::handle_event(&format!("{ROTA_TARGET}{}", self.rota), state, event, then);
         }
         let begun = usize::try_from(state.dialled).unwrap_or(usize::MAX);
         match event {

@@ -5,7 +5,7 @@ use std::fmt;
 use std::ops::Bound;
 
 use jiff::Timestamp;
-use jiff::civil::{Date, DateTime};
+use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -140,24 +140,35 @@ impl Schedule {
         self.outcome_at(now, &[]) == "open"
     }
 
+    /// Like [`Schedule::is_open_at`]. `is_listed` tells whether a day is in one of the schedule's holiday lists.
+    pub fn is_open_with(&self, now: DateTime, is_listed: &dyn Fn(Date) -> bool) -> bool {
+        let days = now.date().yesterday().ok().into_iter().chain([now.date()]);
+        let listed: Vec<_> = days.filter(|day| is_listed(*day)).map(|day| (day, String::new())).collect();
+        self.outcome_at(now, &listed) == "open"
+    }
+
+    /// The limits of a schedule, wherever it is used.
+    pub fn validate(&self) -> Result<(), Reason> {
+        self.check(&Then::default())
+    }
+
+    /// The times of day at which the schedule can open or close.
+    pub fn edges(&self) -> impl Iterator<Item = Time> {
+        let minutes = self.open.iter().flat_map(|opening| [opening.from, opening.to]).chain([0]);
+        BTreeSet::from_iter(minutes.map(|minute| minute % DAY_MINUTES)).into_iter().filter_map(clock_time)
+    }
+
     /// The instants strictly between `from` and `until` at which the schedule opens (true) or closes (false). Takes DST
     /// changes into account.
     pub fn transitions(&self, zone: &TimeZone, from: Timestamp, until: Timestamp) -> Vec<(Timestamp, bool)> {
-        let minutes = self
-            .open
-            .iter()
-            .flat_map(|opening| [opening.from % DAY_MINUTES, opening.to % DAY_MINUTES])
-            .chain([0]);
-        let minutes: BTreeSet<u32> = minutes.collect();
+        let times: Vec<Time> = self.edges().collect();
         let (mut day, last) = (zone.to_datetime(from).date(), zone.to_datetime(until).date());
         let mut moments: BTreeSet<Timestamp> =
             zone.following(from).map(|change| change.timestamp()).take_while(|at| *at < until).collect();
         while day <= last {
-            for minute in &minutes {
-                let time = i8::try_from(minute / 60).ok().zip(i8::try_from(minute % 60).ok());
-                let Some((hour, minute)) = time else { continue };
+            for time in &times {
                 // When DST ends, a local time can occur twice.
-                let twice = zone.to_ambiguous_timestamp(day.at(hour, minute, 0, 0));
+                let twice = zone.to_ambiguous_timestamp(day.to_datetime(*time));
                 moments.extend([twice.earlier(), twice.later()].into_iter().flatten());
             }
             let Ok(next) = day.tomorrow() else { break };
@@ -197,6 +208,10 @@ impl Schedule {
     fn is_holiday(&self, day: Date) -> bool {
         self.holidays.iter().any(|holiday| holiday.falls_on(day))
     }
+}
+
+fn clock_time(minute: u32) -> Option<Time> {
+    Time::new(i8::try_from(minute / 60).ok()?, i8::try_from(minute % 60).ok()?, 0, 0).ok()
 }
 
 fn minute_of(now: DateTime) -> u32 {

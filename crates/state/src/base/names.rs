@@ -3,7 +3,7 @@
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::billing::address::check_line;
-use crate::calls::{FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET};
+use crate::calls::{FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, ROTA_TARGET};
 use crate::config::{Callflow, Common, Conference, Queue, RingGroup, ValidationError, is_number};
 use crate::ids::TenantId;
 
@@ -28,6 +28,11 @@ pub fn of_target<'a>(common: &'a Common, tenant: TenantId, target: &str) -> Opti
     let queue = common.find::<Queue>(tenant, name(QUEUE_TARGET)).map(Queue::label);
     queue
         .or_else(|| common.find::<RingGroup>(tenant, name(RING_GROUP_TARGET)).map(RingGroup::title))
+        .or_else(|| {
+            common
+                .find::<crate::config::Rota>(tenant, target.strip_prefix(ROTA_TARGET)?)
+                .map(|rota| rota.title())
+        })
         .or_else(|| common.find::<Conference>(tenant, name(ROOM_TARGET)).map(Conference::label))
         .or_else(|| common.find::<Callflow>(tenant, name(FLOW_TARGET)).map(Callflow::label))
 }

@@ -41,6 +41,7 @@ use crate::tables::{OrdMap, Owner, ResourceChange, SharedRows, State, Subject, T
 use tandem_encoding::Record;
 
 pub use after_restore::hold_scheduled_calls;
+pub use tandem_callflow::step::ROTA_TARGET;
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Measured, Quality, RefusedCall, StreamQuality};
 pub use call::{
     BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Initiator, NewCall, ORIGINATE_FLOW,

@@ -3,6 +3,7 @@
 mod date_rule;
 pub(crate) mod holiday_list;
 mod legacy;
+mod local_calendar;
 pub(crate) mod night_mode;
 pub mod public_holidays;
 
@@ -13,6 +14,7 @@ use crate::tables::State;
 use crate::tenants::blocklist::{caller_matches, normalized};
 
 pub use holiday_list::{HolidayDates, warnings};
+pub use local_calendar::LocalCalendar;
 pub use tandem_callflow::{Fact, Lookup};
 
 /// A real or simulated call, whose routing steps ask questions.

@@ -1,6 +1,7 @@
-//! Ring groups: who is logged out of them, and whose turn is next.
+//! Ring groups and on-call rotas: who is logged out of a group, and whose turn is next.
 
 pub(crate) mod group;
+pub(crate) mod rota;
 #[cfg(test)]
 mod tests;
 mod turns;
@@ -11,7 +12,8 @@ use tandem_callflow::{RingTurn, TurnRequest, reason};
 use tandem_encoding::Record;
 
 use crate::bounds::{excerpt, invalid};
-use crate::config::{Common, Kind, Reference, RingGroup, RingStrategy};
+use crate::calls::ROTA_TARGET;
+use crate::config::{Common, Kind, Reference, RingGroup, RingStrategy, Rota};
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::privacy::Person;
@@ -94,6 +96,10 @@ impl RingGroups {
 
     /// The members that ring next for a call. A group that has been deleted has none.
     pub fn next_turn(&self, common: &Common, tenant: TenantId, request: &TurnRequest) -> RingTurn {
+        let rota = request.group.strip_prefix(ROTA_TARGET).and_then(|name| common.find::<Rota>(tenant, name));
+        if let Some(rota) = rota {
+            return turns::next(&rota.group_now(common, tenant), request, 0, &|_| true);
+        }
         let Some(group) = common.find::<RingGroup>(tenant, &request.group) else {
             return RingTurn::default();
         };

@@ -409,7 +409,7 @@ impl Call {
     pub(super) fn run_step(&mut self, now: Now, mut event: Event) {
         let Some(running) = &mut self.flow.running else { return };
         if matches!(event, Event::RingTurn(_)) {
-            running.overflows.end_loop(running.position.current_group(), &mut event);
+            running.overflows.end_loop(running.position.current_group().as_deref(), &mut event);
         }
         let before = running.media_state();
         self.flow.awaits_fact &= !matches!(event, Event::Fact(_) | Event::RingTurn(_) | Event::Started);

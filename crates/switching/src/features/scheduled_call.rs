@@ -82,6 +82,7 @@ fn name(scheduled: &ScheduledCall) -> String {
         | ScheduledTarget::Flow(name)
         | ScheduledTarget::Queue(name)
         | ScheduledTarget::RingGroup(name)
+        | ScheduledTarget::Rota(name)
         | ScheduledTarget::Room(name) => name.clone(),
     }
 }
@@ -109,6 +110,7 @@ fn flow_position(
         }
         (ScheduledTarget::Queue(queue), _) => FlowPosition::queue(queue),
         (ScheduledTarget::RingGroup(group), _) => FlowPosition::ring_group(group),
+        (ScheduledTarget::Rota(rota), _) => FlowPosition::rota(rota),
         (ScheduledTarget::Room(room), _) => FlowPosition::conference(room),
         (ScheduledTarget::Fax(document), _) => FlowPosition::fax(document),
     }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use tandem_callflow::{ResourceRef, RingCursor, RingTurn, TurnRequest, WantedTurn};
 use tandem_sip::message::Message;
+use tandem_state::calls::ROTA_TARGET;
 use tandem_state::config::{Device, EmergencyLocation, Number, NumberTarget, Queue, Trunk};
 use tandem_state::emergency::{CallingPhone, EmergencyCall, numbers, setup};
 use tandem_state::{AgentState, CallDirection, Cause, Flow, Party, State, TenantId};
@@ -196,6 +197,7 @@ pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<Flow
         NumberTarget::Extension(_) => to.push(did.to_owned()),
         NumberTarget::Flow(name) => to.extend(first_in_flow(view, tenant, name).unwrap_or_default()),
         NumberTarget::RingGroup(name) => to.extend(first_members(view, tenant, name)),
+        NumberTarget::Rota(name) => to.extend(first_members(view, tenant, &format!("{ROTA_TARGET}{name}"))),
         NumberTarget::Queue(name) => to.extend(available_agents(view, tenant, name)),
         NumberTarget::Room(_) | NumberTarget::Mailbox(_) => {}
     }
@@ -218,6 +220,7 @@ fn first_in_flow(view: &State, tenant: TenantId, name: &str) -> Option<Vec<Strin
     let people = step.references().into_iter().flat_map(|named| match named {
         ResourceRef::Extension(number) if view.extension(tenant, number).is_some() => vec![number.to_owned()],
         ResourceRef::RingGroup(group) => first_members(view, tenant, group),
+        ResourceRef::Rota(rota) => first_members(view, tenant, &format!("{ROTA_TARGET}{rota}")),
         ResourceRef::Queue(queue) => available_agents(view, tenant, queue),
         _ => Vec::new(),
     });

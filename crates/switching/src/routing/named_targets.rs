@@ -1,7 +1,9 @@
-//! The transfer targets that name a ring group, queue, call flow, conference room or mailbox instead of a number.
+//! The transfer targets that name a ring group, rota, queue, call flow, conference room or mailbox instead of a number.
 
-use tandem_state::calls::{FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
-use tandem_state::config::{CodeTable, Conference, Feature, Queue, RingGroup, SharedMailbox};
+use tandem_state::calls::{
+    FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, ROTA_TARGET, VOICEMAIL_TARGET,
+};
+use tandem_state::config::{CodeTable, Conference, Feature, Queue, RingGroup, Rota, SharedMailbox};
 use tandem_state::{Cause, Party, State, TenantId};
 
 use super::targets::Destination;
@@ -16,6 +18,7 @@ pub(super) fn destination(view: &State, tenant: TenantId, target: &str) -> Optio
         RING_GROUP_TARGET => {
             view.find::<RingGroup>(tenant, name).and_then(|_| FlowPosition::ring_group(name))
         }
+        ROTA_TARGET => view.find::<Rota>(tenant, name).and_then(|_| FlowPosition::rota(name)),
         ROOM_TARGET => view.find::<Conference>(tenant, name).and_then(|_| FlowPosition::conference(name)),
         VOICEMAIL_TARGET => view.mailbox(tenant, name).and_then(|_| FlowPosition::voicemail(name)),
         LOGIN_TARGET => view.mailbox(tenant, name).and_then(|_| FlowPosition::mailbox_login(name)),

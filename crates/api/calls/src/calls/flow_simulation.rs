@@ -144,6 +144,7 @@ fn destination(view: &State, id: TenantId, dialled: &[String]) -> Option<Message
         NumberTarget::Flow(name) => ("flow", name),
         NumberTarget::Queue(name) => ("queue", name),
         NumberTarget::RingGroup(name) => ("ring_group", name),
+        NumberTarget::Rota(name) => ("rota", name),
         NumberTarget::Room(name) => ("room", name),
         NumberTarget::Mailbox(number) => ("voicemail", number),
         NumberTarget::Extension(_) => return None,

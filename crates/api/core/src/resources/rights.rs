@@ -55,6 +55,7 @@ served! {
     Recorder: read TenantAdmin, write TenantAdmin, body JSON;
     ResalePrice: read Reseller, write Reseller, body JSON;
     RingGroup: read Supervisor, write TenantAdmin, body JSON;
+    Rota: read User, write TenantAdmin, body JSON;
     SharedMailbox: read User, write TenantAdmin, body JSON;
     StreamToken: read TenantAdmin, write TenantAdmin, body JSON;
     User: read TenantAdmin, write TenantAdmin, body JSON;

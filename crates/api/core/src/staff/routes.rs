@@ -17,7 +17,7 @@ const READ_BY_SUPPORT: &str = "alerts/history bans calls changes cluster denied-
     T/calls/*/quality-reports T/changes T/contacts T/devices T/emergency T/events T/explain T/feature-codes \
     T/flows T/greetings/* T/holiday-lists T/key-profiles T/locations T/mailboxes T/night-modes T/parking \
     T/queues T/queues/*/figures T/reach/* T/registrations T/registrations/refused T/reports/missed-calls \
-    T/reports/quality T/ring-group-members T/ring-groups T/rooms T/trash T/users T/users/*/view T/warnings \
+    T/reports/quality T/ring-group-members T/ring-groups T/rotas T/rooms T/trash T/users T/users/*/view T/warnings \
     T/agents/*/workplace T/queue-calls T/registrations/ended T/reports/queues T/wallboard country-numbers";
 
 /// Lists whose items are audio.
@@ -32,7 +32,7 @@ const READ_BY_BILLING: &str = "bank-accounts bank-balances bank-transfers closed
 /// [`super::check_change`] limits the fields.
 const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blocklist T/changes/*/undo \
     T/extensions/* T/holiday-lists/* T/night-modes/*/state T/numbers/* T/queues/* T/reach/* T/ring-groups/* \
-    T/ring-groups/*/members/* T/agents/*/queues/* T/queues/*/agents/* T/extension-changes T/impact";
+    T/ring-groups/*/members/* T/agents/*/queues/* T/queues/*/agents/* T/extension-changes T/impact T/rotas/*";
 
 const DELETED_BY_SUPPORT: &str = "bans/* line-tests/* T/queues/*/agents/*";
 

@@ -94,6 +94,7 @@ fn label_of(resource: &DeletedResource) -> &str {
         DeletedResource::Product(one) => one.label(),
         DeletedResource::Queue(one) => one.label(),
         DeletedResource::RingGroup(one) => &one.display_name,
+        DeletedResource::Rota(one) => &one.display_name,
         DeletedResource::Tenant(one) => one.label(),
         DeletedResource::User(one) => &one.name,
         DeletedResource::ChatGroup(one) => &one.title,

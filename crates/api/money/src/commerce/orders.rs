@@ -146,6 +146,9 @@ pub(crate) fn check_destination(
         NumberTarget::RingGroup(key) => {
             ("ring group", key, state.find::<tandem_state::config::RingGroup>(tenant, key).is_some())
         }
+        NumberTarget::Rota(key) => {
+            ("rota", key, state.find::<tandem_state::config::Rota>(tenant, key).is_some())
+        }
         NumberTarget::Room(key) => ("conference room", key, state.find::<Conference>(tenant, key).is_some()),
     };
     let key = tandem_state::bounds::truncate(key, 64);

@@ -237,12 +237,12 @@ fn put_one(
         let is_own = kind.owner(id) == id && !tenant.is_empty();
         let of = if is_own { format!("{tenant}/") } else { String::new() };
         let is_mailbox = kind == Kind::Extension
-            && matches!(submitted.kind(), Kind::RingGroup | Kind::Number | Kind::Queue)
+            && matches!(submitted.kind(), Kind::RingGroup | Kind::Rota | Kind::Number | Kind::Queue)
             && !crate::messaging::legacy::predates_mailboxes(state)
             && submitted.takes_mailbox(&key);
         let noun = if is_mailbox { Kind::SharedMailbox.noun() } else { kind.noun() };
         let missing = format!("{noun} {of}{}", excerpt(&key));
-        let is_pstn = submitted.kind() == Kind::RingGroup
+        let is_pstn = matches!(submitted.kind(), Kind::RingGroup | Kind::Rota)
             && kind == Kind::Extension
             && !is_mailbox
             && key.len() >= PSTN_DIGITS_MIN;

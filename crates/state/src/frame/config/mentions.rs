@@ -104,6 +104,7 @@ with_mentions! {
 
     Callflow of_callflow,
     RingGroup of_ring_group,
+    Rota of_rota,
     Queue of_queue,
     Device of_device,
     KeyProfile of_key_profile,
@@ -134,6 +135,17 @@ impl<'a, T: ResourceTable> Fields<'a, T> {
         Fields { holder, found: Vec::new() }
     }
 
+    fn add_overflow(&mut self, overflow: Option<&'a RingOverflow>) {
+        let (expected, to) = match overflow {
+            Some(RingOverflow::Flow(name)) => (Expected::Named(Kind::Callflow), name),
+            Some(RingOverflow::RingGroup(name)) => (Expected::Named(Kind::RingGroup), name),
+            Some(RingOverflow::Rota(name)) => (Expected::Named(Kind::Rota), name),
+            Some(RingOverflow::Number(number)) => (Expected::Destination, number),
+            _ => return,
+        };
+        self.add("overflow", expected, [to]);
+    }
+
     fn add_keys(&mut self, field: &str, keys: &'a [PhoneKey]) {
         let values = |kind: KeyType| keys.iter().filter(move |key| key.kind == kind).map(|key| &key.value);
         self.add(field, Expected::Extension, values(KeyType::Blf));
@@ -162,14 +174,14 @@ fn of_ring_group(group: &RingGroup) -> Vec<Mention<'_>> {
     let mut fields = Fields::of(group);
     let external = group.members.iter().filter(|member| member.is_external());
     fields.add("members", Expected::Destination, external.map(|member| &member.to));
-    match &group.overflow {
-        Some(RingOverflow::Flow(name)) => fields.add("overflow", Expected::Named(Kind::Callflow), [name]),
-        Some(RingOverflow::RingGroup(name)) => {
-            fields.add("overflow", Expected::Named(Kind::RingGroup), [name])
-        }
-        Some(RingOverflow::Number(number)) => fields.add("overflow", Expected::Destination, [number]),
-        _ => {}
-    }
+    fields.add_overflow(group.overflow.as_ref());
+    fields.found
+}
+
+fn of_rota(rota: &Rota) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(rota);
+    fields.add("members", Expected::Destination, rota.numbers().filter(|number| number.starts_with('+')));
+    fields.add_overflow(rota.overflow.as_ref());
     fields.found
 }
 

@@ -98,6 +98,7 @@ impl<'a> ReferenceReport<'a> {
                             | Kind::Number
                             | Kind::Callflow
                             | Kind::RingGroup
+                            | Kind::Rota
                             | Kind::Queue
                             | Kind::Conference
                     ) {

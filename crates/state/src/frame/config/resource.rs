@@ -80,6 +80,7 @@ pub use crate::registrations::subscription::{EventPackage, Subscription, Subscri
 pub use crate::ring_groups::group::{RingGroup, RingGroupMember, RingOverflow, RingStrategy};
 pub use crate::screening::{ScreeningAction, ScreeningRule, ScreeningVersion};
 pub use crate::shares::DefaultShare;
+pub use crate::ring_groups::rota::{Rota, RotaShift};
 pub use crate::siprec::Recorder;
 pub use crate::sms::{SmsGateway, SmsGatewayKind, SmsOptOut, SmsRate};
 pub use crate::speech::{SpeechService, SpeechSettings, SystemPrompt};
@@ -129,6 +130,7 @@ macro_rules! for_each_tenant_resource {
             50 stream_tokens StreamToken since 4,
             67 night_modes NightMode since 5,
             68 holiday_lists HolidayList since 5,
+            80 rotas Rota since 7,
             7 flows Callflow since 1,
             4 numbers Number since 1,
             64 key_profiles KeyProfile since 5,

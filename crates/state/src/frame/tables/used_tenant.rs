@@ -266,6 +266,7 @@ fn own_resources() -> Vec<AnyResource> {
         of::<StreamToken>(json!({"name": "a", "secret": secret})),
         of::<NightMode>(json!({"name": "a"})),
         of::<HolidayList>(json!({"name": "a", "days": [{"name": "Break", "date": "12-24"}]})),
+        of::<Rota>(json!({"name": "a", "members": ["101"]})),
         of::<Callflow>(json!({"name": "a", "start": "bye", "steps": {"bye": {"hangup": {}}}})),
         of::<Number>(json!({"number": DID, "to": {"extension": "101"}, "emergency_address": address})),
         of::<Location>(json!({"name": "a", "callback": DID, "address": address})),
@@ -307,7 +308,7 @@ pub(crate) fn use_everything(state: &mut State) -> Vec<crate::archive::ArchiveRe
     let held = held_resources().into_iter().chain(bank).map(|one| ConfigChange::put("", one));
     let has_recorders = !crate::calls::legacy::predates_provenance(state);
     let own =
-        own_resources().into_iter().filter(|one| has_recorders || !matches!(one, AnyResource::Recorder(_)));
+        own_resources().into_iter().filter(|one| has_recorders || !matches!(one, AnyResource::Recorder(_) | AnyResource::Rota(_)));
     let own = own.map(|one| ConfigChange::put("acme", one));
     let changes = [acme].into_iter().chain(held).chain(own);
     let applied = Vec::from_iter(changes.map(|change| attempt(state, configure(vec![change]))));

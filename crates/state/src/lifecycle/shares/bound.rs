@@ -27,6 +27,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
         Kind::Callflow => Bound::Share(Share::Flows),
         Kind::Queue => Bound::Share(Share::Queues),
         Kind::RingGroup => Bound::Share(Share::RingGroups),
+        Kind::Rota => Bound::Share(Share::Rotas),
         Kind::Conference => Bound::Share(Share::Rooms),
         Kind::SharedMailbox => Bound::Share(Share::Mailboxes),
         Kind::Location => Bound::Share(Share::Locations),

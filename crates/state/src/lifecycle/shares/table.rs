@@ -73,6 +73,7 @@ shares! {
     Locations "locations" 1_000 20 (None) 0 true "Emergency locations",
     NightModes "night_modes" 1_000 20 (None) 0 false "Night modes",
     HolidayLists "holiday_lists" 200 10 (None) 0 false "Holiday lists",
+    Rotas "rotas" 100 5 (None) 0 false "On-call rotas",
     ChatGroups "chat_groups" 5_000 50 (Some(50_000)) 0 false "Chat groups",
     StreamTokens "stream_tokens" 1_000 20 (Some(100_000)) 0 false "Tokens for audio streams",
     Prices "prices" 20_000 100 (None) 0 false "A reseller's prices",

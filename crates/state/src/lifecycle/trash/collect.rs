@@ -92,6 +92,7 @@ fn kept(kind: Kind) -> Kept {
         | Kind::ResalePrice
         | Kind::Retention
         | Kind::RingGroup
+        | Kind::Rota
         | Kind::SharedMailbox
         | Kind::SignupPage
         | Kind::SmsGateway

@@ -99,6 +99,7 @@ impl Resource for Callflow {
             }
             ResourceRef::Queue(name) => Some(Reference { kind: Kind::Queue, key: name.to_owned() }),
             ResourceRef::RingGroup(name) => Some(Reference { kind: Kind::RingGroup, key: name.to_owned() }),
+            ResourceRef::Rota(name) => Some(Reference { kind: Kind::Rota, key: name.to_owned() }),
             ResourceRef::NightMode(name) => Some(Reference { kind: Kind::NightMode, key: name.to_owned() }),
             ResourceRef::HolidayList(name) => {
                 Some(Reference { kind: Kind::HolidayList, key: name.to_owned() })

@@ -109,6 +109,9 @@ pub enum ScheduledTarget {
     /// Rings this ring group. Example: `"front"`.
     #[n(110, since = 5)]
     RingGroup(#[n(1)] String),
+    /// Rings this on-call rota. Example: `"on-call"`.
+    #[n(111, since = 7)]
+    Rota(#[n(1)] String),
 }
 
 /// A queue callback: the caller has hung up, and keeps a position in the queue.
@@ -217,6 +220,7 @@ impl Resource for ScheduledCall {
             ScheduledTarget::Flow(flow) => Some((Kind::Callflow, flow.clone())),
             ScheduledTarget::Queue(queue) => Some((Kind::Queue, queue.clone())),
             ScheduledTarget::RingGroup(group) => Some((Kind::RingGroup, group.clone())),
+            ScheduledTarget::Rota(rota) => Some((Kind::Rota, rota.clone())),
             ScheduledTarget::Room(room) => Some((Kind::Conference, room.clone())),
             ScheduledTarget::Fax(document) => Some((Kind::Object, document.clone())),
             ScheduledTarget::WakeUp | ScheduledTarget::Number(_) => None,

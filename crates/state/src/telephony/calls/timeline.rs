@@ -71,7 +71,7 @@ pub enum DecisionKind {
     /// The step `name` routed by the caller's number. `result` is the caller's group, or `other`.
     #[n(141, since = 5)]
     Caller,
-    /// The call rang the ring group `name`. With the `result` `overflow`, nobody has answered and it went on to `to`.
+    /// The call rang the ring group `name`, or a rota if that starts with `rota:`. With the `result` `overflow`, nobody has answered and it went on to `to`.
     #[n(110)]
     RingGroup,
     /// The caller chose the extension `to` by its name, in the step `name`.

@@ -1,8 +1,7 @@
 //! The holiday list resource: the closed days that a tenant's schedules share.
 
+use jiff::ToSpan;
 use jiff::civil::Date;
-use jiff::tz::TimeZone;
-use jiff::{Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tandem_callflow::{Message, message, reason};
@@ -161,9 +160,7 @@ fn is_named(entry: &str, holiday: &str) -> bool {
 
 /// The date in the tenant's time zone.
 fn today(state: &Common, tenant: TenantId) -> Date {
-    let zone = state.tenant(tenant).and_then(|config| TimeZone::get(&config.timezone).ok());
-    let now = i64::try_from(state.time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-    zone.unwrap_or(TimeZone::UTC).to_datetime(now.unwrap_or_default()).date()
+    super::LocalCalendar::of(state, tenant).local(state.time).date()
 }
 
 impl HolidayList {

@@ -23,7 +23,7 @@ pub struct Number {
     /// internal number of 1 to 15 digits, which must differ from the tenant's extensions. Example: `"+442079460100"`.
     #[n(1)]
     pub number: String,
-    /// Destination. The extension, ring group, call flow, queue or conference room that receives the number's calls.
+    /// Destination. The extension, ring group, rota, call flow, queue or conference room that receives the number's calls.
     #[n(2)]
     #[field(support)]
     pub to: NumberTarget,
@@ -105,6 +105,9 @@ pub enum NumberTarget {
     #[n(110, since = 5)]
     #[serde(rename = "ring_group")]
     RingGroup(#[n(1)] String),
+    /// The name of an on-call rota. Example: `"on-call"`.
+    #[n(111, since = 7)]
+    Rota(#[n(1)] String),
 }
 
 /// An empty destination, which validation rejects.
@@ -181,6 +184,7 @@ impl Resource for Number {
             NumberTarget::Queue(queue) => (Kind::Queue, queue),
             NumberTarget::Room(room) => (Kind::Conference, room),
             NumberTarget::RingGroup(group) => (Kind::RingGroup, group),
+            NumberTarget::Rota(rota) => (Kind::Rota, rota),
         };
         let product = Reference::unless_empty(Kind::Product, self.product.as_deref().unwrap_or_default());
         let target = Reference { kind, key: key.clone() };
@@ -204,7 +208,7 @@ impl Resource for Number {
     }
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
-        let is_team = matches!(self.to, NumberTarget::RingGroup(_) | NumberTarget::Mailbox(_));
+        let is_team = matches!(self.to, NumberTarget::RingGroup(_) | NumberTarget::Rota(_) | NumberTarget::Mailbox(_));
         let is_new = || state.find::<Number>(tenant, &self.number).is_none_or(|former| former.to != self.to);
         if is_team && !legacy::lets_teams_take_emergency_numbers(state) && is_new() {
             check_not_emergency(state, tenant, "number", &self.number)?;

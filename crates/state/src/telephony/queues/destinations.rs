@@ -42,11 +42,16 @@ pub struct QueueDestination {
     #[n(7)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub number: Option<String>,
+    /// Rota. The name of an on-call rota. Example: `"on-call"`.
+    #[n(8, since = 7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rota: Option<String>,
 }
 
 impl QueueDestination {
     fn choices(&self) -> impl Iterator<Item = RingOverflow> {
-        let QueueDestination { mailbox, extension, queue, room, flow, ring_group, number } = self.clone();
+        let QueueDestination { mailbox, extension, queue, room, flow, ring_group, number, rota } =
+            self.clone();
         let all = [
             mailbox.map(RingOverflow::Mailbox),
             extension.map(RingOverflow::Extension),
@@ -55,6 +60,7 @@ impl QueueDestination {
             flow.map(RingOverflow::Flow),
             ring_group.map(RingOverflow::RingGroup),
             number.map(RingOverflow::Number),
+            rota.map(RingOverflow::Rota),
         ];
         all.into_iter().flatten()
     }
@@ -71,6 +77,7 @@ impl QueueDestination {
             (Kind::Conference, &self.room),
             (Kind::Callflow, &self.flow),
             (Kind::RingGroup, &self.ring_group),
+            (Kind::Rota, &self.rota),
         ];
         all.into_iter().find_map(|(kind, name)| Some((kind, name.as_ref()?)))
     }

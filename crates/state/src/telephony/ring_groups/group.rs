@@ -8,7 +8,9 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::excerpt;
-use crate::calls::{FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, VOICEMAIL_TARGET, label};
+use crate::calls::{
+    FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, ROTA_TARGET, VOICEMAIL_TARGET, label,
+};
 use crate::config::resource::is_number;
 use crate::config::{Common, Kind, Reference, Resource, ValidationError, check_e164, check_name};
 use crate::emergency::numbers::check_not_emergency;
@@ -152,6 +154,9 @@ pub enum RingOverflow {
     /// A PSTN number in E.164 form with `+`. Example: `"+442079460000"`.
     #[n(7)]
     Number(#[n(1)] String),
+    /// The name of an on-call rota. Example: `"on-call"`.
+    #[n(8, since = 7)]
+    Rota(#[n(1)] String),
 }
 
 impl RingOverflow {
@@ -163,6 +168,7 @@ impl RingOverflow {
             RingOverflow::Room(name) => (ROOM_TARGET, name),
             RingOverflow::Flow(name) => (FLOW_TARGET, name),
             RingOverflow::RingGroup(name) => (RING_GROUP_TARGET, name),
+            RingOverflow::Rota(name) => (ROTA_TARGET, name),
             RingOverflow::Extension(number) | RingOverflow::Number(number) => ("", number),
         };
         format!("{prefix}{key}")
@@ -221,6 +227,26 @@ impl RingGroup {
         ];
         let owner = common.tenant_name(tenant);
         faults.into_iter().flatten().map(|fault| fault.about("ring group", &owner, &self.name)).collect()
+    }
+
+    /// Refuses an emergency number that `former` has not had.
+    pub(super) fn check_new_targets(
+        &self,
+        state: &State,
+        tenant: TenantId,
+        former: Option<&RingGroup>,
+    ) -> Result<(), ValidationError> {
+        for member in
+            self.members.iter().filter(|member| former.is_none_or(|former| !former.has_member(&member.to)))
+        {
+            check_not_emergency(state, tenant, "members", &member.to)?;
+        }
+        match &self.overflow {
+            Some(overflow) if former.is_none_or(|former| former.overflow != self.overflow) => {
+                check_not_emergency(state, tenant, "overflow", &overflow.target())
+            }
+            _ => Ok(()),
+        }
     }
 
     fn next_group<'a>(&self, common: &'a Common, tenant: TenantId) -> Option<&'a RingGroup> {
@@ -305,7 +331,9 @@ impl Resource for RingGroup {
         }
         match &self.overflow {
             Some(RingOverflow::Number(number)) => check_e164("overflow", number)?,
-            Some(RingOverflow::Flow(name) | RingOverflow::RingGroup(name)) => check_name("overflow", name)?,
+            Some(RingOverflow::Flow(name) | RingOverflow::RingGroup(name) | RingOverflow::Rota(name)) => {
+                check_name("overflow", name)?
+            }
             _ => {}
         }
         self.music.as_ref().map_or(Ok(()), |music| check_name("music", music.name()))?;
@@ -317,18 +345,7 @@ impl Resource for RingGroup {
     }
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
-        let former = state.find::<RingGroup>(tenant, &self.name);
-        for member in
-            self.members.iter().filter(|member| former.is_none_or(|former| !former.has_member(&member.to)))
-        {
-            check_not_emergency(state, tenant, "members", &member.to)?;
-        }
-        match &self.overflow {
-            Some(overflow) if former.is_none_or(|former| former.overflow != self.overflow) => {
-                check_not_emergency(state, tenant, "overflow", &overflow.target())
-            }
-            _ => Ok(()),
-        }
+        self.check_new_targets(state, tenant, state.find::<RingGroup>(tenant, &self.name))
     }
 
     fn takes_mailbox(&self, number: &str) -> bool {
@@ -342,7 +359,13 @@ impl Resource for RingGroup {
             Some(RingOverflow::Mailbox(key) | RingOverflow::Extension(key)) => Some((Kind::Extension, key)),
             Some(RingOverflow::Queue(key)) => Some((Kind::Queue, key)),
             Some(RingOverflow::Room(key)) => Some((Kind::Conference, key)),
-            Some(RingOverflow::Flow(_) | RingOverflow::RingGroup(_) | RingOverflow::Number(_)) | None => None,
+            Some(
+                RingOverflow::Flow(_)
+                | RingOverflow::RingGroup(_)
+                | RingOverflow::Rota(_)
+                | RingOverflow::Number(_),
+            )
+            | None => None,
         };
         let music = match &self.music {
             Some(Prompt::Uploaded(name)) => Some((Kind::Object, name)),

@@ -43,6 +43,7 @@ impl<'a> Leaver<'a> {
         self.edit(Self::in_number);
         self.edit(Self::in_queue);
         self.edit(Self::in_ring_group);
+        self.edit(Self::in_rota);
         self.edit(Self::in_flow);
         self.edit(Self::in_extension);
         self.edit(Self::in_device);
@@ -116,6 +117,16 @@ impl<'a> Leaver<'a> {
     fn in_ring_group(&mut self, group: &mut RingGroup) {
         self.leave(&mut group.members, |member| &mut member.to);
         if let Some(RingOverflow::Extension(to) | RingOverflow::Mailbox(to)) = &mut group.overflow {
+            self.hand_over(to);
+        }
+    }
+
+    /// The successor takes the person's turns, so that those of the others stay as they are.
+    fn in_rota(&mut self, rota: &mut Rota) {
+        let shifts = rota.shifts.iter_mut().map(|shift| &mut shift.to);
+        rota.members.iter_mut().chain(shifts).for_each(|number| self.hand_over(number));
+        self.leave(&mut rota.escalation, |one| one);
+        if let Some(RingOverflow::Extension(to) | RingOverflow::Mailbox(to)) = &mut rota.overflow {
             self.hand_over(to);
         }
     }

@@ -174,6 +174,7 @@ pub(crate) fn inbound_parties(view: &State, trunk: &Trunk, invite: &Message) -> 
         | NumberTarget::Mailbox(_)
         | NumberTarget::Queue(_)
         | NumberTarget::RingGroup(_)
+        | NumberTarget::Rota(_)
         | NumberTarget::Room(_) => &number.number,
     };
     let (domain, mut party) = (view.tenant(tenant)?.domain.clone(), caller_of(trunk, invite));

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_cluster::archive::{decisions, is_answered_locally, is_consultation};
-use tandem_state::calls::{Decision, DecisionKind};
+use tandem_state::calls::{Decision, DecisionKind, ROTA_TARGET};
 use tandem_state::privacy::Person;
 use tandem_state::{CarrierResponse, Cdr, ClusterTime};
 use utoipa::ToSchema;
@@ -19,7 +19,7 @@ pub struct TimelineEntryView {
     /// Kind. `dialled`, `flow`, `schedule`, `night_mode`, `caller`,
     /// `menu`, `step`, `forward`, `skipped`, `queue`, `callback`, `conference`,
     /// `attempt`, `carrier`, `connected`, `consulted`, `pickup`, `transfer`, `parked`, `mailbox`, `message` or `ended`.
-    /// A ring group has `ring_group`, and an extension that the caller chose has `directory` or `direct_dial`.
+    /// A ring group has `ring_group`, a rota `rota`, and an extension that the caller chose has `directory` or `direct_dial`.
     /// Later releases may add kinds. Example: `"menu"`.
     pub kind: String,
     /// Name. The call flow, step, ring group, queue, conference, parking slot or trunk. Example: `"main-menu"`.
@@ -100,7 +100,10 @@ pub fn entries_naming(person: &Person, cdr: &Cdr) -> Vec<TimelineEntryView> {
 }
 
 fn decided(at: ClusterTime, Decision { kind, name, party, to, result }: &Decision) -> Timed {
-    entry(at, &variant_name(kind), [name, party, to, result].map(String::as_str))
+    match name.strip_prefix(ROTA_TARGET).filter(|_| *kind == DecisionKind::RingGroup) {
+        Some(rota) => entry(at, "rota", [rota, party, to, result]),
+        None => entry(at, &variant_name(kind), [name, party, to, result].map(String::as_str)),
+    }
 }
 
 /// A user sees the decisions of call flows and queues, and those about the own extension.

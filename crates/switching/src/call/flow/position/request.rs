@@ -14,7 +14,7 @@ impl FlowPosition {
             flow: self.name().to_owned(),
             is_at_queue: self.is_at_queue(),
             queue: self.current_queue().map(|(name, _)| name.to_owned()),
-            ring_group: self.current_group().map(str::to_owned),
+            ring_group: self.current_group(),
             ..ResolveRequest::default()
         }
     }

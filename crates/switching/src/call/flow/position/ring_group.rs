@@ -1,34 +1,41 @@
 //! The built-in flow of a ring group, and a position's place in a group or a queue.
 
 use tandem_callflow::{Dial, DialStepState, Forwarding, ResourceRef, StepState};
+use tandem_state::calls::ROTA_TARGET;
 
 use super::FlowPosition;
 
-/// A ring group. The step ID is its name.
+/// A ring group or a rota. The step ID is the group's name, or the rota as a target.
 pub(super) const RING_GROUP: &str = "(ring group)";
 
 impl FlowPosition {
-    /// A flow that rings this group.
+    /// A flow that rings this group, or the rota of a target such as `rota:on-call`.
     pub(crate) fn ring_group(name: &str) -> Option<FlowPosition> {
-        FlowPosition::built_in(
-            RING_GROUP,
-            name,
-            Dial { ring_group: name.to_owned(), ..Dial::default() }.into(),
-        )
+        let dial = match name.strip_prefix(ROTA_TARGET) {
+            Some(rota) => Dial { rota: rota.to_owned(), ..Dial::default() },
+            None => Dial { ring_group: name.to_owned(), ..Dial::default() },
+        };
+        FlowPosition::built_in(RING_GROUP, name, dial.into())
     }
 
-    /// The ring group of the current step.
-    pub(in crate::call) fn current_group(&self) -> Option<&str> {
+    /// A flow that rings this rota.
+    pub(crate) fn rota(name: &str) -> Option<FlowPosition> {
+        FlowPosition::ring_group(&format!("{ROTA_TARGET}{name}"))
+    }
+
+    /// The ring group of the current step, or its rota as a target.
+    pub(in crate::call) fn current_group(&self) -> Option<String> {
         let step = self.flow.steps.get(self.progress.step())?;
         step.references().into_iter().find_map(|named| match named {
-            ResourceRef::RingGroup(name) => Some(name),
+            ResourceRef::RingGroup(name) => Some(name.to_owned()),
+            ResourceRef::Rota(name) => Some(format!("{ROTA_TARGET}{name}")),
             _ => None,
         })
     }
 
     /// Whether this position leads back to the call flow `flow`, or to the ring group that its step rings.
     pub(crate) fn returns_to(&self, flow: &str, group: Option<&str>) -> bool {
-        if self.name() == RING_GROUP { self.current_group() == group } else { self.name() == flow }
+        if self.name() == RING_GROUP { self.current_group().as_deref() == group } else { self.name() == flow }
     }
 
     /// The queue of the current step, and the caller's priority in it.
