@@ -39,6 +39,7 @@ use crate::speech::{Sentence, Text, Utterance};
 
 pub use caller::CallerStep;
 pub use collect::Collect;
+pub use dial::ROTA_TARGET;
 pub use dial::group::{RingCursor, RingTurn, TurnRequest, WantedTurn};
 pub use dial::{Dial, Forwarding, StepState as DialStepState};
 pub use directory::{Directory, DirectoryEntry, ExtensionSearch, SearchResult};
@@ -57,8 +58,8 @@ pub use room::{
     AdmissionResult, ConferenceCommand, ConferenceStep, ConferenceUpdate, StepState as ConferenceStepState,
 };
 pub use say::Say;
+pub use schedule::timetable::Timetable;
 pub use schedule::{OpeningHours, Schedule};
-pub use dial::ROTA_TARGET;
 pub use set::{ForwardCondition, Setting};
 pub(crate) use stream::simulate as simulate_stream;
 pub use stream::{Stream, StreamFormat, StreamTracks, StreamUpdate};

@@ -40,6 +40,7 @@ pub mod runner;
 mod skipped;
 mod sms;
 mod suppliers;
+mod timetables;
 mod transcripts;
 mod webhooks;
 
@@ -125,6 +126,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::inside(cluster, agent_presence::AgentPresence(cluster.clone())),
         Service::inside(cluster, mobile_hours::MobileHours(cluster.clone())),
         Service::inside(cluster, night_modes::NightModeEnds(cluster.clone())),
+        Service::of(cluster, timetables::Timetables::new(cluster)),
         Service::of(cluster, queue_reports::QueueReports(egress.clone())),
         Service::inside(cluster, reviews::Reviews(cluster.clone())),
         Service::of(cluster, Outbox::new(egress, Commerce(suppliers::Numbers::default()))),

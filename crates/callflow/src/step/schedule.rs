@@ -1,5 +1,7 @@
 //! The `schedule` step: time-of-day routing by opening hours and holidays (time conditions).
 
+pub(super) mod timetable;
+
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Bound;

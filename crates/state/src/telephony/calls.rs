@@ -26,6 +26,8 @@ pub(crate) mod monitoring;
 pub(crate) mod parties;
 mod provenance;
 pub(crate) mod salvage;
+pub(crate) mod paging;
+pub mod repeats;
 pub(crate) mod scheduled_call;
 pub(crate) mod scheduler;
 mod steps;

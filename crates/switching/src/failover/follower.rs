@@ -121,7 +121,8 @@ fn follows_takeovers(event: &EventKind) -> bool {
     )
 }
 
-/// Hangs up this node's unanswered originated calls whose scheduled call was cancelled or whose conference is empty.
+/// Hangs up this node's unanswered originated calls whose scheduled call was cancelled or whose conference is empty, and
+/// the pages that an emergency page replaces.
 fn cancel_obsolete_originations<'a>(ctx: NodeContext<'a>) -> impl Iterator<Item = Order> + use<'a> {
     let (view, node) = (ctx.view, ctx.node());
     let is_wanted = move |call: &tandem_state::Call| {
@@ -133,10 +134,16 @@ fn cancel_obsolete_originations<'a>(ctx: NodeContext<'a>) -> impl Iterator<Item 
             _ => true,
         })
     };
-    let rings = move |call: &&tandem_state::Call| {
-        call.owner == node && !call.scheduled_call.is_empty() && call.answer.is_none()
+    let is_preempted = move |call: &tandem_state::Call| {
+        let one = view.find::<ScheduledCall>(call.tenant, &call.scheduled_call);
+        one.is_some_and(|one| one.page == Some(tandem_state::config::Page::Preempted))
     };
-    let calls = view.calls.active().values().filter(rings).filter(move |call| !is_wanted(call));
+    let own = view
+        .calls
+        .active()
+        .values()
+        .filter(move |call| call.owner == node && !call.scheduled_call.is_empty());
+    let calls = own.filter(move |call| (call.answer.is_none() && !is_wanted(call)) || is_preempted(call));
     calls.map(|call| Order::HangUp(call.id))
 }
 

@@ -24,6 +24,8 @@ use crate::routing::{self, Route};
 
 /// Before an extension's number, it names that extension's mobile alone.
 pub(crate) const MOBILE_TARGET: &str = "mobile:";
+/// Before an extension's number, it makes the phones auto-answer whatever the extension's settings are.
+pub(crate) const EMERGENCY_PAGE_TARGET: &str = "page:";
 
 /// The destination of an originated call once it is answered.
 #[derive(Debug, Clone)]
@@ -77,6 +79,7 @@ pub fn call(ctx: &NodeContext<'_>, tenant: TenantId, id: &str) -> Option<NewCall
 fn name(scheduled: &ScheduledCall) -> String {
     match &scheduled.to {
         ScheduledTarget::WakeUp => "Wake-up call".to_owned(),
+        ScheduledTarget::Play(_) => "Announcement".to_owned(),
         ScheduledTarget::Fax(_) => "Fax".to_owned(),
         ScheduledTarget::Number(name)
         | ScheduledTarget::Flow(name)
@@ -112,6 +115,7 @@ fn flow_position(
         (ScheduledTarget::RingGroup(group), _) => FlowPosition::ring_group(group),
         (ScheduledTarget::Rota(rota), _) => FlowPosition::rota(rota),
         (ScheduledTarget::Room(room), _) => FlowPosition::conference(room),
+        (ScheduledTarget::Play(prompt), _) => FlowPosition::recording(prompt),
         (ScheduledTarget::Fax(document), _) => FlowPosition::fax(document),
     }
 }

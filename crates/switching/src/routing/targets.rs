@@ -20,7 +20,7 @@ use super::handling::{self, Approach, Forward, Handling, Path};
 use super::{Target, consultation, diversion, external_number, is_tenant_host, trunks};
 use crate::call::{FlowPosition, ResolveRequest, ResolvedTarget, SetupTarget};
 use crate::context::NodeContext;
-use crate::features::scheduled_call::MOBILE_TARGET;
+use crate::features::scheduled_call::{EMERGENCY_PAGE_TARGET, MOBILE_TARGET};
 
 /// The maximum number of phones that a call flow rings at once, across all extensions.
 const RESOLVED_MAX: usize = 20;
@@ -145,6 +145,11 @@ impl Resolver<'_> {
         let owner = number.strip_prefix(MOBILE_TARGET).filter(|_| request.flow == ORIGINATE_FLOW);
         if let Some(owner) = owner.and_then(|owner| view.extension(tenant, owner)) {
             return self.resolve_mobile(owner);
+        }
+        if let Some(paged) =
+            number.strip_prefix(EMERGENCY_PAGE_TARGET).filter(|_| request.flow == ORIGINATE_FLOW)
+        {
+            return self.resolve_emergency_page(paged);
         }
         let mut named = super::named_targets::destination(view, tenant, number);
         if let Some(Destination { resolved, .. }) = &mut named {
@@ -288,6 +293,24 @@ impl Resolver<'_> {
         }
         (mobile.resolved.is_own_mobile, mobile.resolved.decisions) = (true, Vec::new());
         own.others.push(mobile);
+    }
+
+    /// The phones of an extension, with auto-answer, whatever its DND, call waiting and forwards say.
+    fn resolve_emergency_page(&self, number: &str) -> Destination {
+        let (view, tenant) = (self.ctx.view, self.tenant);
+        let Some(extension) = view.extension(tenant, number) else {
+            return self.resolve_for(&self.request.from, number, &[]);
+        };
+        let call = Approach { path: Path::Handover, ..Approach::direct(&self.request.from.number) };
+        let to = Party { number: extension.number.clone(), name: extension.name.clone() };
+        match handling::of(view, self.ctx.here, tenant, extension, call).phones {
+            Ok(phones) => Destination::new(
+                to,
+                phones.into_iter().map(|one| Target { is_intercom: true, ..one }).collect(),
+                None,
+            ),
+            Err(cause) => Destination::failed(to, cause),
+        }
     }
 
     /// An extension's mobile as the first party of a call that the extension places.

@@ -1,7 +1,9 @@
 //! Keeps PDFs from being used as prompts, and audio from being sent as a fax. The replicated state does not know what a
 //! file contains, so the API checks this.
 
-use tandem_state::config::{AnyResource, ConfigChange, Kind, Object, Reference, Resource, ScheduledCall};
+use tandem_state::config::{
+    AnyResource, ConfigChange, Kind, Object, Reference, Resource, ScheduledCall, ScheduledTarget,
+};
 use tandem_state::{State, TenantId};
 
 use super::is_document;
@@ -22,7 +24,8 @@ pub async fn check_changes(api: &Api, view: &State, changes: &[ConfigChange]) ->
                 let music = config.hold_music.clone().map(|key| Reference { kind: Kind::Object, key });
                 ("hold_music", Vec::from_iter(music), false)
             }
-            AnyResource::ScheduledCall(call) => ("to", call.refers_to(), true),
+            AnyResource::Conference(room) => ("plays", room.refers_to(), false),
+            AnyResource::ScheduledCall(call) => ("to", call.refers_to(), is_fax(call)),
             _ => continue,
         };
         for Reference { kind, key } in references {
@@ -35,6 +38,10 @@ pub async fn check_changes(api: &Api, view: &State, changes: &[ConfigChange]) ->
         }
     }
     Ok(())
+}
+
+fn is_fax(call: &ScheduledCall) -> bool {
+    matches!(call.to, ScheduledTarget::Fax(_))
 }
 
 async fn holds_document(api: &Api, object: &Object) -> Option<bool> {
@@ -53,13 +60,16 @@ fn mismatch(name: &str, needs_document: bool) -> String {
 /// Refuses an upload under a name that is in use for the other kind of file.
 pub fn check_upload(view: &State, tenant: TenantId, name: &str, is_pdf: bool) -> Result<(), Problem> {
     let file = Reference { kind: Kind::Object, key: name.to_owned() };
+    let sends_fax = |by: &Reference| {
+        by.kind == Kind::ScheduledCall && view.find::<ScheduledCall>(tenant, &by.key).is_some_and(is_fax)
+    };
     let is_played = || {
         Object::is_built_in_prompt(name)
             || Object::mailbox_in(name).is_some()
-            || view.referring_to(tenant, &file).any(|by| by.kind != Kind::ScheduledCall)
+            || view.referring_to(tenant, &file).any(|by| !sends_fax(by))
             || view.tenant(tenant).is_some_and(|config| config.hold_music.as_deref() == Some(name))
     };
-    let is_faxed = || view.all_of::<ScheduledCall>(tenant).any(|call| call.refers_to().contains(&file));
+    let is_faxed = || view.referring_to(tenant, &file).any(sends_fax);
     let why = match is_pdf {
         true if is_played() => "is a prompt, but the file is a PDF document",
         false if is_faxed() => "is waiting to be faxed, but the file is audio",

@@ -61,6 +61,9 @@ pub enum IntegrationAction {
     TrunkTest(#[n(1)] String, #[n(2)] Box<crate::trunks::test_runs::TestAction>),
     #[n(333, since = 7)]
     Warrant(#[n(1)] Box<crate::warrants::WarrantAction>),
+    /// Begins one occurrence of a scheduled call with a timetable.
+    #[n(334, since = 7)]
+    Repeat(#[n(1)] crate::calls::repeats::Occurrence),
 }
 
 impl From<IntegrationAction> for Command {
@@ -114,6 +117,10 @@ fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAc
         IntegrationAction::Bundle(command) => crate::bundles::apply(state, step, command),
         IntegrationAction::TrunkTest(trunk, action) => state.trunk_test_action(step, trunk, action),
         IntegrationAction::Warrant(action) => state.warrants.warrant_action(&state.common, step, action),
+        IntegrationAction::Repeat(occurrence) => {
+            occurrence.begin(&mut state.common, step);
+            Ok(Reply::Done)
+        }
         IntegrationAction::NoteRecovery => {
             state.archive.note_recovery(step.position);
             Ok(Reply::Done)

@@ -171,7 +171,9 @@ impl Common {
             self.index.invoices.remove(&(billed, issued, key.to_owned()));
         }
         if let Some(call) = former.downcast::<ScheduledCall>() {
-            self.index.scheduled_calls.remove(&(call.at, tenant, key.to_owned()));
+            if let Some(at) = call.due_at() {
+                self.index.scheduled_calls.remove(&(at, tenant, key.to_owned()));
+            }
             if let Some(at) = call.dispatched_at {
                 self.index.dispatched_calls.remove(&(at, tenant, key.to_owned()));
             }
@@ -204,7 +206,9 @@ impl Common {
             self.index.invoices.insert((billed, issued, one.key().to_owned()), ());
         }
         if let Some(call) = one.downcast::<ScheduledCall>() {
-            self.index.scheduled_calls.insert((call.at, tenant, one.key().to_owned()), ());
+            self.index
+                .scheduled_calls
+                .extend(call.due_at().map(|at| ((at, tenant, one.key().to_owned()), ())));
             self.index
                 .dispatched_calls
                 .extend(call.dispatched_at.map(|at| ((at, tenant, one.key().to_owned()), ())));

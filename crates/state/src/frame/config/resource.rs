@@ -35,7 +35,7 @@ pub use crate::billing::terms::{AccountSettings, FraudThresholds, InvoiceSetting
 pub use crate::callflows::callflow::Callflow;
 pub use crate::callflows::inner_network::{InnerNetwork, InnerPurpose};
 pub use crate::callflows::object::Object;
-pub use crate::calls::scheduled_call::{Callback, ScheduledCall, ScheduledTarget};
+pub use crate::calls::scheduled_call::{Callback, Page, ScheduledCall, ScheduledTarget};
 pub use crate::commerce::bank::BankAccount;
 pub use crate::commerce::catalog::addon::Addon;
 pub use crate::commerce::catalog::handset::Handset;
@@ -78,9 +78,9 @@ pub use crate::recordings::recording::{
 pub use crate::registrations::SipProxy;
 pub use crate::registrations::subscription::{EventPackage, Subscription, SubscriptionFields};
 pub use crate::ring_groups::group::{RingGroup, RingGroupMember, RingOverflow, RingStrategy};
+pub use crate::ring_groups::rota::{Rota, RotaShift};
 pub use crate::screening::{ScreeningAction, ScreeningRule, ScreeningVersion};
 pub use crate::shares::DefaultShare;
-pub use crate::ring_groups::rota::{Rota, RotaShift};
 pub use crate::siprec::Recorder;
 pub use crate::sms::{SmsGateway, SmsGatewayKind, SmsOptOut, SmsRate};
 pub use crate::speech::{SpeechService, SpeechSettings, SystemPrompt};

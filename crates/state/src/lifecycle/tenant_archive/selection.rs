@@ -134,7 +134,8 @@ fn travels(resource: &Any) -> bool {
         Any::Subscription(_) | Any::Mail(_) => false,
         Any::Token(token) => token.mailing.is_none(),
         Any::ScheduledCall(call) => {
-            call.callback.is_none() && call.dispatched_at.is_none() && !call.is_conference_dial_out
+            call.repeats.is_some()
+                || (call.callback.is_none() && call.dispatched_at.is_none() && !call.is_conference_dial_out)
         }
         _ => true,
     }

@@ -15,7 +15,7 @@ pub fn hold_scheduled_calls(state: &mut State, backup: &State, now: ClusterTime)
     let until = now.max(state.time).plus_ms(WAIT_MS);
     let held =
         select(state.config().appointments.iter().map(|((tenant, _), one)| (*tenant, one)), |tenant, one| {
-            one.at < until && has_phone(backup, tenant, one)
+            one.due_at().is_some_and(|at| at < until) && has_phone(backup, tenant, one)
         });
     for (tenant, one) in held {
         state.common.put_resource(tenant, ScheduledCall { dispatched_at: Some(until), ..one });

@@ -83,4 +83,6 @@ pub(crate) fn call_limits(apply_version: u16) -> (usize, u32) {
 crate::before_version! { 7:
     /// A call has no `Provenance`.
     pub fn predates_provenance;
+    /// A scheduled call to a paging group calls nobody, and no page has a `Page`.
+    pub(super) fn predates_scheduled_pages;
 }

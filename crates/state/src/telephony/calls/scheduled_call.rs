@@ -1,9 +1,12 @@
 //! Scheduled calls, which Tandem originates: click-to-call, wake-up calls, outbound faxes, conference dial-out and
 //! queue callbacks.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
 use tandem_callflow::reason;
+use tandem_callflow::step::Timetable;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -16,8 +19,8 @@ use crate::ids::{CallId, ClusterTime, InteractionId, TenantId};
 use crate::queues::Queued;
 use crate::tables::State;
 
-/// A call that Tandem originates once, immediately or at a set time. Tandem calls the first party and, on answer,
-/// connects it to a destination. Use it for click-to-call, wake-up calls and sending faxes.
+/// A call that Tandem originates immediately, at a set time, or on a timetable. Tandem calls the first party and, on
+/// answer, connects it to a destination. Use it for click-to-call, wake-up calls, bells and sending faxes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schema(as = Appointment)]
@@ -25,8 +28,8 @@ pub struct ScheduledCall {
     /// ID. Identifies the scheduled call: 1 to 63 letters, digits, `.`, `_` or `-`. Example: `"crm-4711"`.
     #[n(1)]
     pub id: String,
-    /// First party. The extension to call, or a number as an extension would dial it. Emergency numbers are refused.
-    /// Example: `"101"`.
+    /// First party. The extension to call, or a number as an extension would dial it. The number of a paging group
+    /// calls each of its phones. Emergency numbers are refused. Example: `"101"`.
     #[n(2)]
     pub calls: String,
     /// Time. When to place the call, as an RFC 3339 time up to a year ahead. If omitted, the call is placed at once.
@@ -78,11 +81,44 @@ pub struct ScheduledCall {
     #[n(13, since = 6)]
     #[serde(skip)]
     pub is_at_mobile: bool,
+    /// Repeats. The timetable of a call that is placed again and again, from `at` on, until it is deleted. If omitted,
+    /// an existing call keeps its timetable. An empty object removes it, so that the call is placed once.
+    #[n(14, since = 7)]
+    #[field(kept(only = |timetable| **timetable != Timetable::default()))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub repeats: Option<Box<Timetable>>,
+    /// With `repeats`: when the present occurrence is due. `None` between occurrences.
+    #[n(15, since = 7)]
+    #[serde(skip)]
+    #[calendar_date]
+    pub due: Option<ClusterTime>,
+    /// With `repeats`: the last occurrence that has begun.
+    #[n(16, since = 7)]
+    #[serde(skip)]
+    #[calendar_date]
+    pub last_occurrence: Option<ClusterTime>,
+    /// Set for a page to one phone of a paging group.
+    #[n(17, since = 7)]
+    #[serde(skip)]
+    pub page: Option<Page>,
+}
+
+/// The standing of a page to one phone.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub enum Page {
+    #[n(1)]
+    Ordinary,
+    /// It passes DND, and a call that the phone is in.
+    #[n(2)]
+    Emergency,
+    /// An emergency page needs the phone, so the call's node hangs up.
+    #[n(3)]
+    Preempted,
 }
 
 /// The destination of a scheduled call. `"wake_up"` plays a wake-up announcement. The other values are objects with one
 /// key: `number` dials a number as an extension would; `flow`, `queue` and `room` name a call flow, a queue and a
-/// conference room; `fax` names a PDF among the tenant's objects, which is sent as a fax.
+/// conference room; `play` names a recording; `fax` names a PDF among the tenant's objects, which is sent as a fax.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = Purpose)]
@@ -112,6 +148,9 @@ pub enum ScheduledTarget {
     /// Rings this on-call rota. Example: `"on-call"`.
     #[n(111, since = 7)]
     Rota(#[n(1)] String),
+    /// Plays this prompt, an audio file among the tenant's objects, and hangs up. Example: `"bell"`.
+    #[n(112, since = 7)]
+    Play(#[n(1)] String),
 }
 
 /// A queue callback: the caller has hung up, and keeps a position in the queue.
@@ -150,6 +189,11 @@ impl ScheduledCall {
         format!("{mark}{queue}{mark}{position:020}")
     }
 
+    /// When the call is to be placed. `None` between the occurrences of a timetable.
+    pub(crate) fn due_at(&self) -> Option<ClusterTime> {
+        if self.repeats.is_some() { self.due } else { Some(self.at) }
+    }
+
     /// The extension that places the call.
     pub fn calling_extension(&self) -> &str {
         if self.by.is_empty() { &self.calls } else { &self.by }
@@ -177,7 +221,14 @@ impl Resource for ScheduledCall {
             description: "Queued at. When a callback joined its queue. Example: `\"2026-12-24T09:30:00.000Z\"`.",
             value: waits_since,
         },
+        LiveField {
+            name: "next",
+            description: "Next call. The next time of the timetable within a year, or null. \
+                Example: `\"2027-01-11T08:55:00.000Z\"`.",
+            value: super::repeats::next,
+        },
     ];
+    const LISTS_LIVE_FIELDS: bool = true;
 
     fn key(&self) -> &str {
         &self.id
@@ -187,6 +238,9 @@ impl Resource for ScheduledCall {
         check_name("id", &self.id)?;
         if !is_number(&self.calls) {
             return Err(ValidationError::new("calls", reason!(BadNumber as needs_number, "is no number")));
+        }
+        if let Some(timetable) = &self.repeats {
+            timetable.validate().map_err(|why| ValidationError::new("repeats", why))?;
         }
         let is_dialled = |number: &str| {
             let fits = |b: u8| b.is_ascii_digit() || b"+*#".contains(&b);
@@ -222,16 +276,19 @@ impl Resource for ScheduledCall {
             ScheduledTarget::RingGroup(group) => Some((Kind::RingGroup, group.clone())),
             ScheduledTarget::Rota(rota) => Some((Kind::Rota, rota.clone())),
             ScheduledTarget::Room(room) => Some((Kind::Conference, room.clone())),
-            ScheduledTarget::Fax(document) => Some((Kind::Object, document.clone())),
+            ScheduledTarget::Fax(file) | ScheduledTarget::Play(file) => Some((Kind::Object, file.clone())),
             ScheduledTarget::WakeUp | ScheduledTarget::Number(_) => None,
         };
         let by = self.callback.is_none().then(|| (Kind::Extension, self.calling_extension().to_owned()));
-        by.into_iter().chain(to).map(|(kind, key)| Reference { kind, key }).collect()
+        let lists = self.repeats.iter().flat_map(|timetable| &timetable.holiday_lists);
+        let lists = BTreeSet::from_iter(lists).into_iter().map(|name| (Kind::HolidayList, name.clone()));
+        by.into_iter().chain(to).chain(lists).map(|(kind, key)| Reference { kind, key }).collect()
     }
 
     /// Keeps the progress, so that a repeated request does not place a second call.
     fn keep_runtime_fields(&mut self, former: &ScheduledCall) {
         (self.tries, self.dispatched_at, self.call) = (former.tries, former.dispatched_at, former.call);
+        (self.due, self.last_occurrence) = (former.due, former.last_occurrence);
     }
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
@@ -247,6 +304,7 @@ impl Resource for ScheduledCall {
             );
             return Err(ValidationError::new("id", why));
         }
+        super::paging::check(state, tenant, self)?;
         match state.is_emergency(tenant, &self.calls) {
             true => Err(ValidationError::new(
                 "calls",

@@ -11,10 +11,8 @@ use tandem_callflow::{QueueStepState, StepState};
 
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, SCHEDULED_CALLS_MAX, truncate};
-use crate::calls::{Call, Calls, Cause, Initiator, Party, StepKind, legacy};
-use crate::config::{
-    Callback, CodeTable, Common, Conference, Feature, Queue, Resource, ScheduledCall, ScheduledTarget,
-};
+use crate::calls::{Call, Calls, Cause, Initiator, Party, StepKind, legacy, paging};
+use crate::config::{Callback, Common, Conference, Page, Queue, Resource, ScheduledCall, ScheduledTarget};
 use crate::event::{CallInfo, EventKind, QueueEventKind};
 use crate::ids::*;
 use crate::nodes::Nodes;
@@ -41,7 +39,7 @@ const CALLBACK_TTL_MS: u64 = 24 * 3_600_000;
 impl ScheduledCall {
     /// Whether the call is due, and no node is placing it.
     pub(crate) fn is_due(&self, now: ClusterTime) -> bool {
-        self.at <= now
+        self.due_at().is_some_and(|at| at <= now)
             && self.call.is_none()
             && self.dispatched_at.is_none_or(|dispatched| now.since_ms(dispatched) > DISPATCH_TIMEOUT_MS)
     }
@@ -150,6 +148,17 @@ impl Calls {
         if common.is_emergency(tenant, &one.calls) {
             return give_up(common, queues, step, tenant, &one);
         }
+        if let Some(room) = paging::group_of(common, tenant, &one).cloned() {
+            if paging::check(common, tenant, &one).is_err() {
+                return give_up(common, queues, step, tenant, &one);
+            }
+            let id = format!("{}-{}", one.id, step.now.0);
+            let template =
+                ScheduledCall { id, to: one.to.clone(), by: one.by.clone(), ..ScheduledCall::default() };
+            finish(common, tenant, &one);
+            let pages = paging::calls_of(common, step, (tenant, &room), (&template, ""));
+            return self.dispatch_all(common, (nodes, queues), step, tenant, pages);
+        }
         let node = self.least_busy(nodes);
         if let Some(node) = node {
             step.event(Some(tenant), EventKind::ScheduledCallDue { tenant, id: one.id.clone(), node });
@@ -179,27 +188,35 @@ impl Calls {
         }
         let caller_number = self.party_in_flow(call).number.clone();
         let payer = &call.program.payer.as_deref().unwrap_or(&call.from).number;
-        let own = common.extension(call.tenant, payer).map(|_| payer.clone());
-        // The intercom code makes an extension's phones auto-answer.
-        let intercom = CodeTable::of(common, call.tenant).code(Feature::Intercom).filter(|_| room.pages);
-        let prefix = intercom.unwrap_or_default().to_owned();
-        for number in room.calls.iter().filter(|number| **number != caller_number) {
+        let template = ScheduledCall {
+            id: format!("{}-{}", room.name, call.id),
+            to: room.recording().map_or_else(
+                || ScheduledTarget::Room(room.name.clone()),
+                |name| ScheduledTarget::Play(name.to_owned()),
+            ),
             // An extension pays for each call, so a PSTN caller cannot trigger outbound calls.
-            let by = own.clone().unwrap_or_else(|| number.clone());
-            if common.extension(call.tenant, &by).is_none() {
-                continue;
+            by: common.extension(call.tenant, payer).map(|_| payer.clone()).unwrap_or_default(),
+            is_forwarded: call.initiator(payer) == Initiator::Other,
+            ..ScheduledCall::default()
+        };
+        let calls = paging::calls_of(common, step, (call.tenant, room), (&template, &caller_number));
+        self.dispatch_all(common, (nodes, queues), step, call.tenant, calls);
+    }
+
+    /// Dispatches a room's calls, and stores those that must wait.
+    fn dispatch_all(
+        &self,
+        common: &mut Common,
+        (nodes, queues): (&Nodes, &mut Queues),
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        calls: Vec<ScheduledCall>,
+    ) {
+        for one in calls {
+            match one.at <= step.now {
+                true => self.dispatch_scheduled_call(common, nodes, queues, step, tenant, one),
+                false => common.put_resource(tenant, one),
             }
-            let one = ScheduledCall {
-                id: format!("{}-{}-{number}", room.name, call.id),
-                calls: format!("{prefix}{number}"),
-                at: step.now,
-                to: ScheduledTarget::Room(room.name.clone()),
-                by,
-                is_conference_dial_out: true,
-                is_forwarded: call.initiator(payer) == Initiator::Other,
-                ..ScheduledCall::default()
-            };
-            self.dispatch_scheduled_call(common, nodes, queues, step, call.tenant, one);
         }
     }
 
@@ -301,7 +318,10 @@ fn within_dispatch_limits(common: &Common, now: ClusterTime, due: Vec<Due>) -> V
     let allowed = due.into_iter().filter(|(tenant, one)| {
         let made = made.entry((*tenant, one.calling_extension().to_owned())).or_default();
         *made += 1;
+        let pages = paging::group_of(common, *tenant, one);
         *made <= CONCURRENT_MAX
+            || one.page == Some(Page::Emergency)
+            || pages.is_some_and(Conference::is_emergency_page)
     });
     allowed.take(PER_TICK_MAX).collect()
 }
@@ -321,10 +341,15 @@ pub(crate) fn end_scheduled_call(
     let tries = one.tries.saturating_add(u32::from(!is_lost));
     let (at, dispatched_at) =
         if is_lost { (step.now, Some(ClusterTime(0))) } else { (step.now.plus_ms(RETRY_MS), None) };
-    if one.is_fulfilled_by(call) {
-        common.take_resource::<ScheduledCall>(call.tenant, &one.id);
+    if one.is_fulfilled_by(call) || one.page == Some(Page::Preempted) {
+        finish(common, call.tenant, &one);
     } else if tries >= one.tries_max() {
         give_up(common, queues, step, call.tenant, &one);
+    } else if one.repeats.is_some() {
+        common.put_resource(
+            call.tenant,
+            ScheduledCall { tries, due: Some(at), dispatched_at, call: None, ..one },
+        );
     } else {
         common.put_resource(call.tenant, ScheduledCall { tries, at, dispatched_at, call: None, ..one });
     }
@@ -338,11 +363,21 @@ pub(crate) fn drop_overdue(
     tenant: TenantId,
 ) {
     let now = step.now;
-    let is_overdue = |one: &&ScheduledCall| one.is_due(now) && now.since_ms(one.at) > OVERDUE_MS;
+    let is_overdue = |one: &&ScheduledCall| {
+        one.is_due(now) && one.due_at().is_some_and(|at| now.since_ms(at) > OVERDUE_MS)
+    };
     let overdue: Vec<ScheduledCall> =
         common.all_of::<ScheduledCall>(tenant).filter(is_overdue).cloned().collect();
     for one in &overdue {
         give_up(common, queues, step, tenant, one);
+    }
+}
+
+/// Removes a scheduled call that is over, or lets it wait for the next time of its timetable.
+fn finish(common: &mut Common, tenant: TenantId, one: &ScheduledCall) {
+    match one.repeats {
+        Some(_) => common.put_resource(tenant, one.clone().between_occurrences()),
+        None => drop(common.take_resource::<ScheduledCall>(tenant, &one.id)),
     }
 }
 
@@ -353,7 +388,7 @@ fn give_up(
     tenant: TenantId,
     one: &ScheduledCall,
 ) {
-    common.take_resource::<ScheduledCall>(tenant, &one.id);
+    finish(common, tenant, one);
     let Some(callback) = &one.callback else {
         return step.event(Some(tenant), EventKind::ScheduledCallMissed(one.id.clone()));
     };

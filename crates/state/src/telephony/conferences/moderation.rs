@@ -147,7 +147,8 @@ impl Conferences {
                 holds_lock: false,
             };
             emit_conference_event(step, call, &participant.room, ConferenceEventKind::Entered);
-            if is_late {
+            // The phones of a recorded page have calls of their own, so its caller is done.
+            if is_late || settings.as_ref().is_some_and(|room| room.recording().is_some()) {
                 emit_conference_event(step, call, &participant.room, ConferenceEventKind::Over);
             }
             call.participant = Some(participant);

@@ -69,6 +69,19 @@ pub struct Conference {
     #[n(10)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub pages: bool,
+    /// Recording. A prompt among the tenant's objects that a paging group plays to its phones, in place of the caller's
+    /// voice. The caller's own call ends at once. If omitted, it keeps its value; an empty string removes it.
+    /// Example: `"lockdown"`.
+    #[n(13, since = 7)]
+    #[field(kept)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub plays: Option<String>,
+    /// Emergency page. A paging group's page passes DND, ends other pages, and also rings phones that are in a call. If
+    /// omitted, it keeps its value.
+    #[n(14, since = 7)]
+    #[field(kept(only = |is_on| *is_on))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub emergency: Option<bool>,
     /// Wrong PINs from the tenant's extensions.
     #[n(11, since = 2)]
     #[serde(skip)]
@@ -86,6 +99,15 @@ impl Conference {
     /// The name that people see.
     pub fn label(&self) -> &str {
         self.display_name.as_deref().unwrap_or(&self.name)
+    }
+
+    /// The prompt that a paging group plays.
+    pub fn recording(&self) -> Option<&str> {
+        self.plays.as_deref().filter(|_| self.pages)
+    }
+
+    pub fn is_emergency_page(&self) -> bool {
+        self.pages && self.emergency == Some(true)
     }
 
     /// Whether PIN entry is locked out for external (`is_external`) or internal callers.
@@ -115,6 +137,8 @@ impl Default for Conference {
             record: false,
             calls: Vec::new(),
             pages: false,
+            plays: None,
+            emergency: None,
             internal_pin_failures: PinFailures::default(),
             external_pin_failures: PinFailures::default(),
         }
@@ -228,7 +252,11 @@ impl Resource for Conference {
 
     fn refers_to(&self) -> Vec<Reference> {
         let moderators = self.moderators.iter();
-        moderators.map(|number| Reference { kind: Kind::Extension, key: number.clone() }).collect()
+        let recording = Reference::unless_empty(Kind::Object, self.recording().unwrap_or_default());
+        moderators
+            .map(|number| Reference { kind: Kind::Extension, key: number.clone() })
+            .chain(recording)
+            .collect()
     }
 }
 

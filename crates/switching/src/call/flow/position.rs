@@ -21,13 +21,13 @@ use tandem_callflow::{
 };
 use tandem_state as state;
 use tandem_state::calls::Diversion;
-use tandem_state::config::{Callflow, Pbx, ScheduledCall};
+use tandem_state::config::{Callflow, Page, Pbx, ScheduledCall};
 use tandem_state::{ORIGINATE_FLOW, PIN_STEP_PREFIX, Party, State, StepKind, TenantId};
 
 use self::directory::DIRECTORY;
 use self::ring_group::RING_GROUP;
 use super::trunk_test::{TRUNK_TEST, TestSide};
-use crate::features::scheduled_call::MOBILE_TARGET;
+use crate::features::scheduled_call::{EMERGENCY_PAGE_TARGET, MOBILE_TARGET};
 use crate::machine::Now;
 
 /// A call flow and a call's position in it.
@@ -78,6 +78,8 @@ const EMERGENCY_CALLBACK: &str = "(emergency callback)";
 const PIN_PROTECTED: &str = "(guarded)";
 /// An outgoing fax. The step ID is the document.
 const FAX: &str = "(fax)";
+/// A scheduled call or a page that plays a recording. The step ID is the prompt.
+const RECORDING: &str = "(recording)";
 /// A wake-up call. The steps are numbered.
 const WAKE_UP: &str = "(wake-up)";
 /// Voicemail retrieval. The step ID is the same string, or [`LOGIN_STEP_PREFIX`] and the mailbox, if it is known.
@@ -171,17 +173,21 @@ impl FlowPosition {
         self.flow.name == PIN_PROTECTED
     }
 
-    /// Whether this flow only joins a conference or plays the wake-up prompt, so that its caller needs no codec in
+    /// Whether this flow only joins a conference or plays a prompt, so that its caller needs no codec in
     /// common with a later party.
     pub(in crate::call) fn ends_at_tandem(&self) -> bool {
-        [CONFERENCE, WAKE_UP].contains(&self.flow.name.as_str())
+        [CONFERENCE, WAKE_UP, RECORDING].contains(&self.flow.name.as_str())
     }
 
     /// A flow that originates a scheduled call.
     pub(crate) fn scheduled_call(
-        ScheduledCall { id, calls, is_at_mobile, .. }: &ScheduledCall,
+        ScheduledCall { id, calls, is_at_mobile, page, .. }: &ScheduledCall,
     ) -> Option<FlowPosition> {
-        let prefix = if *is_at_mobile { MOBILE_TARGET } else { "" };
+        let prefix = match page {
+            Some(Page::Emergency) => EMERGENCY_PAGE_TARGET,
+            _ if *is_at_mobile => MOBILE_TARGET,
+            _ => "",
+        };
         let (to, ring) = (vec![format!("{prefix}{calls}")], Some(ORIGINATE_RING_TIMEOUT));
         let dial = Dial { to, ring, ignore_forwarding: true, ..Dial::default() };
         FlowPosition::built_in(ORIGINATE_FLOW, id, dial.into())
@@ -243,6 +249,11 @@ impl FlowPosition {
             Arc::new(Callflow { name, display_name: None, start, steps: steps.collect() }),
             "UTC",
         )
+    }
+
+    /// A flow that plays one of the tenant's prompts.
+    pub(crate) fn recording(prompt: &str) -> Option<FlowPosition> {
+        FlowPosition::built_in(RECORDING, prompt, Play { prompt: prompt.to_owned().into() }.into())
     }
 
     /// A flow that plays the caller's voicemail.
@@ -463,6 +474,9 @@ impl FlowPosition {
         }
         if program.flow == WAKE_UP {
             return FlowPosition::wake_up().map(|position| position.at_step_of(program));
+        }
+        if program.flow == RECORDING {
+            return FlowPosition::recording(&step.id);
         }
         if program.flow == FAX {
             return FlowPosition::fax(&step.id).map(|position| position.at_step_of(program));
