@@ -801,6 +801,11 @@ const API: &[Metric] = &[
         "tandem_api_connections_cut_total",
         "HTTP connections closed to make room for a new one at the connection limit.",
     ),
+    counter(
+        "tandem_missed_call_notices_total",
+        "Notices about missed calls, by `kind`: `email`, `text`, or `text_refused` as after STOP or without credit.",
+    )
+    .by(&["kind"]),
     counter("tandem_impact_calls_total", "Past calls that were replayed to show the effect of a change."),
     counter(
         "tandem_api_reads_waited_total",

@@ -17,6 +17,7 @@ mod legal_records;
 mod line_test;
 mod media_faults;
 mod metrics;
+mod missed_calls;
 mod object_stores;
 mod outlook;
 mod postgres_feed;

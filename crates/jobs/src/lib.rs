@@ -24,6 +24,7 @@ mod invitations;
 mod invoice_backfill;
 mod invoices;
 mod mail;
+mod missed_calls;
 mod mobile_hours;
 mod moves;
 mod night_modes;
@@ -135,6 +136,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, Outbox::new(egress, Commerce(notices::Notices::default()))),
         Service::of(cluster, suppliers::PortOuts(egress.clone())),
         Service::of(cluster, suppliers::EmergencyAddresses(egress.clone())),
+        Service::of(cluster, Outbox::new(egress, missed_calls::MissedCalls)),
         Service::of(cluster, sms::Sms(egress.clone())),
         Service::of(cluster, crm::CallLogging::new(egress)),
         Service::of(cluster, calendars::Fetch(Arc::clone(&calendars))),

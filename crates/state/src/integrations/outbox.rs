@@ -17,7 +17,7 @@ use crate::Counterpart;
 use crate::bounds::{ACTION_MAX, truncate};
 use crate::commerce::Work;
 use crate::config::{Common, Kind, Mail};
-use crate::ids::{ClusterTime, TenantId};
+use crate::ids::{CallId, ClusterTime, TenantId};
 use crate::privacy::Person;
 use crate::shares::Share;
 use crate::speech::{AudioKey, withdrawn_transcripts};
@@ -74,6 +74,9 @@ pub enum Task {
     /// Sends the e-mail with the link whose token has this ID.
     #[n(195, since = 5)]
     Invitation(#[n(1)] TenantId, #[n(2)] String),
+    /// Sends the e-mails and the text about a call, if it was missed.
+    #[n(196, since = 7)]
+    MissedCall(#[n(1)] TenantId, #[n(2)] CallId),
 }
 
 impl Task {
@@ -81,7 +84,10 @@ impl Task {
     pub fn tenant(&self) -> Option<TenantId> {
         let tenant = match self {
             Task::Commerce(work) => work.tenant()?,
-            Task::Mail(tenant, _) | Task::Redelivery(tenant, _) | Task::Invitation(tenant, _) => *tenant,
+            Task::Mail(tenant, _)
+            | Task::Redelivery(tenant, _)
+            | Task::Invitation(tenant, _)
+            | Task::MissedCall(tenant, _) => *tenant,
             Task::Transcript(audio) => audio.tenant,
         };
         (tenant != TenantId::PROVIDER).then_some(tenant)
@@ -103,7 +109,9 @@ impl Task {
     /// order or a voicemail message, and those have limits of their own.
     fn share(&self) -> Option<(TenantId, Share)> {
         match self {
-            Task::Commerce(Work::Mail(_, tenant, _)) => Some((*tenant, Share::PendingNotices)),
+            Task::Commerce(Work::Mail(_, tenant, _)) | Task::MissedCall(tenant, _) => {
+                Some((*tenant, Share::PendingNotices))
+            }
             Task::Transcript(audio) => Some((audio.tenant, Share::PendingTranscripts)),
             Task::Commerce(_) | Task::Mail(..) | Task::Redelivery(..) | Task::Invitation(..) => None,
         }
@@ -180,6 +188,12 @@ impl Outbox {
     /// The last failure of a task, if it is still in the outbox.
     pub fn work_error(&self, work: &Work) -> Option<&str> {
         self.work_status(work).map(|status| status.error.as_str()).filter(|error| !error.is_empty())
+    }
+
+    /// The tasks that are a [`Task::MissedCall`].
+    pub fn missed_calls(&self) -> impl Iterator<Item = &Task> {
+        let rows = self.tasks.range(Task::MissedCall(TenantId::PROVIDER, CallId(0))..);
+        rows.map(|(task, _)| task).take_while(|task| matches!(task, Task::MissedCall(..)))
     }
 
     /// The tenant and the message of each [`Task::Mail`].
@@ -299,6 +313,7 @@ impl Outbox {
     fn remove_mails_of(&mut self, common: &Common, tenant: TenantId) {
         let mails = self.mails_from(tenant).take_while(|(of, _)| *of == tenant);
         let mut tasks: Vec<Task> = mails.map(|(_, message)| Task::Mail(tenant, message.to_owned())).collect();
+        tasks.extend(self.missed_calls().filter(|task| task.tenant() == Some(tenant)).cloned());
         if !legacy::keeps_orphaned_notices(common) {
             let notices =
                 self.work().filter(|(work, _)| matches!(work, Work::Mail(_, of, _) if *of == tenant));

@@ -12,6 +12,7 @@ mod expiry;
 mod gateway;
 mod inbound;
 mod legacy;
+mod missed_call;
 mod opt_out;
 mod price;
 mod progress;
@@ -84,6 +85,11 @@ subject_tables! {
                 Owner::Key(|tenant| tenant),
                 Bound::Rule("a tenant has one row"),
                 Travel::Stays("the rows last for a short time");
+            /// When each caller has last got the text after a missed call, by tenant and number.
+            1006 texted_callers: OrdMap<(TenantId, String), ClusterTime> =>
+                Owner::Key(|tenant| (tenant, String::new())),
+                Bound::Rule("a tenant has at most TEXTED_CALLERS_MAX rows, each for a day"),
+                Travel::Stays("the rows last for a short time");
         }
         derived {
             /// The messages that are queued or being sent, by gateway, tenant and age.
@@ -108,6 +114,7 @@ impl Subject for Sms {
 
     /// Outbound messages can need a refund, so [`Sms::drop_sms_of`] removes those.
     fn erase(&mut self, _: &Common, person: &Person) {
+        self.forget_texted(|(tenant, number), _| *tenant == person.tenant && person.is_in(number));
         for (key, fragments) in &self.fragments.clone() {
             if fragments.tenant == person.tenant && person.is_in(&key.remote) {
                 self.fragments.remove(key);
@@ -116,6 +123,7 @@ impl Subject for Sms {
     }
 
     fn shift_times(&mut self, common: &Common, by_ms: i64) {
+        self.texted_callers.shift_times(by_ms);
         if !legacy::keeps_waits_in_place(common) {
             self.fragments.shift_times(by_ms);
             self.early_receipts.shift_times(by_ms);

@@ -21,13 +21,14 @@ pub(crate) mod lifecycle;
 pub(crate) mod links;
 pub(crate) mod media_fault;
 mod merged;
+pub mod missed;
 pub(crate) mod monitor;
 pub(crate) mod monitoring;
+pub(crate) mod paging;
 pub(crate) mod parties;
 mod provenance;
-pub(crate) mod salvage;
-pub(crate) mod paging;
 pub mod repeats;
+pub(crate) mod salvage;
 pub(crate) mod scheduled_call;
 pub(crate) mod scheduler;
 mod steps;
@@ -43,7 +44,6 @@ use crate::tables::{OrdMap, Owner, ResourceChange, SharedRows, State, Subject, T
 use tandem_encoding::Record;
 
 pub use after_restore::hold_scheduled_calls;
-pub use tandem_callflow::step::ROTA_TARGET;
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Measured, Quality, RefusedCall, StreamQuality};
 pub use call::{
     BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Initiator, NewCall, ORIGINATE_FLOW,
@@ -64,6 +64,7 @@ pub use links::Conversation;
 pub use monitor::MonitorSession;
 pub use monitoring::{audited_extension, audited_supervisor};
 pub use provenance::Provenance;
+pub use tandem_callflow::step::ROTA_TARGET;
 pub use timeline::{CallSummary, Decision, DecisionKind, TIMELINE_MAX, Timeline, TimelineEntry};
 pub use trail::{DIVERSIONS_MAX, Diversion, DiversionReason, Trail};
 

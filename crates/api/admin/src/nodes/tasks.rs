@@ -19,7 +19,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 ///
 /// Returns the tasks that Tandem is carrying out at number suppliers, payment gateways, redirect services, mail
 /// relays and speech services, each with its last error. Tandem retries a task until it succeeds. Only a `transcript`,
-/// a `redelivery`, an `invitation` and a customer's `mail` are ever given up.
+/// a `redelivery`, an `invitation`, a `missed_call` and a customer's `mail` are ever given up.
 #[utoipa::path(get, path = "/v1/tasks", tag = "health", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<TaskView>)))]
 async fn list(list: Listing) -> Listed {
@@ -43,6 +43,7 @@ fn view_of(view: &State, task: &Task, status: &TaskStatus) -> TaskView {
             Some(number) => (TaskKind::InvoiceMail, number.to_owned(), "e-mail"),
             None => (TaskKind::VoicemailMail, Mail::voicemail_in(message).to_owned(), "e-mail"),
         },
+        Task::MissedCall(_, call) => (TaskKind::MissedCall, call.to_string(), "e-mail"),
         Task::Invitation(_, id) => (TaskKind::Invitation, id.clone(), "e-mail"),
         Task::Transcript(audio) => {
             let service = view.speech_of(audio.tenant).map_or("", |(_, service)| service.name.as_str());

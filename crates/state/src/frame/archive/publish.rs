@@ -19,7 +19,10 @@ impl State {
         let (mut change, first) = (None, self.archive.count(Stream::Audit));
         for effect in effects {
             let (stream, payload) = match effect {
-                Publication::Cdr(cdr) => (Stream::Cdrs, ArchivePayload::Cdr(cdr)),
+                Publication::Cdr(cdr) => {
+                    crate::calls::missed::queue_notices(self, &cdr);
+                    (Stream::Cdrs, ArchivePayload::Cdr(cdr))
+                }
                 Publication::LedgerEntry(entry) => (Stream::Ledger, ArchivePayload::Entry(entry)),
                 Publication::Queue(record) => (Stream::Queues, ArchivePayload::Queue(record)),
                 Publication::Chat(record) => (Stream::Chat, ArchivePayload::Chat(record)),

@@ -182,6 +182,7 @@ fn fill_messaging(state: &mut State) {
     let key = FragmentKey { did: "+441".into(), remote: "+442".into(), reference: 1, total: 2 };
     sms.fragments.insert(key, Fragments { tenant: ID, since: ZERO, parts: BTreeMap::new() });
     sms.daily_parts.insert(ID, (1, 1));
+    sms.texted_callers.insert((ID, "+442".into()), ZERO);
 }
 
 fn fill_integrations(state: &mut State) {
@@ -306,9 +307,10 @@ pub(crate) fn use_everything(state: &mut State) -> Vec<crate::archive::ArchiveRe
     let bank = of::<BankAccount>(json!({"name": "own", "reseller": "acme", "currency": "GBP"}));
     let bank = (!crate::commerce::legacy::predates_bank_books(state)).then_some(bank);
     let held = held_resources().into_iter().chain(bank).map(|one| ConfigChange::put("", one));
-    let has_recorders = !crate::calls::legacy::predates_provenance(state);
-    let own =
-        own_resources().into_iter().filter(|one| has_recorders || !matches!(one, AnyResource::Recorder(_) | AnyResource::Rota(_)));
+    let has_version_7 = !crate::calls::legacy::predates_provenance(state);
+    let own = own_resources()
+        .into_iter()
+        .filter(|one| has_version_7 || !matches!(one, AnyResource::Recorder(_) | AnyResource::Rota(_)));
     let own = own.map(|one| ConfigChange::put("acme", one));
     let changes = [acme].into_iter().chain(held).chain(own);
     let applied = Vec::from_iter(changes.map(|change| attempt(state, configure(vec![change]))));

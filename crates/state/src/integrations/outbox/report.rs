@@ -47,7 +47,7 @@ pub(crate) fn apply_report(state: &mut State, step: &mut ApplyStep<'_>, report: 
         }
         (Task::Transcript(_), _) => {}
         (Task::Invitation(owner, id), TaskResult::GivenUp(_)) => give_up_invitation(state, *owner, id),
-        (Task::Mail(..) | Task::Invitation(..), _) => _ = state.outbox.remove(task),
+        (Task::Mail(..) | Task::Invitation(..) | Task::MissedCall(..), _) => _ = state.outbox.remove(task),
         (Task::Redelivery(_, id), TaskResult::GivenUp(error)) => state.outbox.note_refusal(*id, error),
         (Task::Redelivery(_, id), _) => state.outbox.remove_skipped(*id),
     }

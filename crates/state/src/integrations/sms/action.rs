@@ -38,6 +38,9 @@ pub enum SmsAction {
     /// Ends the waits that are over.
     #[n(5)]
     Expire,
+    /// Like `Send`, for the caller of a missed call. It does nothing if that caller has got such a text within a day.
+    #[n(6, since = 7)]
+    TextCaller(#[n(1)] NewSms),
 }
 
 /// A message that a program sends.
@@ -96,6 +99,7 @@ impl SmsEvent {
 impl State {
     pub(crate) fn sms_action(&mut self, step: &mut ApplyStep<'_>, action: &SmsAction) -> Outcome {
         match action {
+            SmsAction::TextCaller(sms) => return super::missed_call::text_caller(self, step, sms),
             SmsAction::Send(NewSms { tenant, did, remote, text, extension }) => {
                 return self.send_sms(step, *tenant, extension, did, remote, text).map(Reply::SmsQueued);
             }

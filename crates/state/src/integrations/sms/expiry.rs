@@ -1,6 +1,7 @@
 //! Ends the waits of SMS: for a gateway, for a receipt, and for the rest of an inbound message.
 
 use super::inbound::flush_fragments;
+use super::missed_call::has_expired;
 use super::progress::fail_sms;
 use super::{FragmentKey, SmsGateway, Stage};
 use crate::apply::ApplyStep;
@@ -26,6 +27,7 @@ impl Sms {
         self.expired_messages(common).next().is_some()
             || self.expired_fragments(common).next().is_some()
             || tables.seen.values().any(|(at, _)| now.since_ms(*at) >= SEEN_MS)
+            || tables.texted_callers.values().any(|at| has_expired(*at, now))
             || tables.early_receipts.values().any(|(at, _)| now.since_ms(*at) >= EARLY_RECEIPT_MS)
     }
 
@@ -55,6 +57,7 @@ pub(super) fn expire_sms(state: &mut State, step: &mut ApplyStep<'_>) {
         // The parts are dropped if the tenant has no room for another conversation.
         let _ = flush_fragments(state, step, &key);
     }
+    state.sms.forget_texted(|_, at| has_expired(at, step.now));
     forget_old(&mut state.sms.seen, step.now, SEEN_MS);
     forget_old(&mut state.sms.early_receipts, step.now, EARLY_RECEIPT_MS);
 }

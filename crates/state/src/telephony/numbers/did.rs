@@ -6,6 +6,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::inventory::{NumberState, is_releasing};
+use crate::calls::missed::MissedCallNotices;
 use crate::config::{
     Kind, LiveField, PostalAddress, ProductKind, Reference, Resource, ResourceEnv, ValidationError,
     check_e164,
@@ -58,6 +59,12 @@ pub struct Number {
     #[field(kept, support)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alert_info: Option<String>,
+    /// Missed calls. E-mails and a text to the caller, after a call to this DID has reached nobody. If omitted, an
+    /// existing number keeps its setting; an empty object removes it.
+    #[n(112, since = 7)]
+    #[field(kept(only = |notices| **notices != MissedCallNotices::default()))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub missed_calls: Option<Box<MissedCallNotices>>,
 }
 
 /// The SMS service of a DID. Programs use it with an API token, and the listed extensions in the chat and on their
@@ -159,6 +166,7 @@ impl Resource for Number {
                 reason!(BadList as at_most(most = SMS_EXTENSIONS_MAX), "has more than {SMS_EXTENSIONS_MAX} extensions"),
             ));
         }
+        self.missed_calls.iter().try_for_each(|notices| notices.check(self))?;
         crate::calls::label::check(self.caller_name_prefix.as_deref(), self.alert_info.as_deref())?;
         self.emergency_address.as_ref().map_or(Ok(()), |address| address.check("emergency_address"))?;
         if self.to == NumberTarget::default() {
@@ -208,7 +216,8 @@ impl Resource for Number {
     }
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
-        let is_team = matches!(self.to, NumberTarget::RingGroup(_) | NumberTarget::Rota(_) | NumberTarget::Mailbox(_));
+        let is_team =
+            matches!(self.to, NumberTarget::RingGroup(_) | NumberTarget::Rota(_) | NumberTarget::Mailbox(_));
         let is_new = || state.find::<Number>(tenant, &self.number).is_none_or(|former| former.to != self.to);
         if is_team && !legacy::lets_teams_take_emergency_numbers(state) && is_new() {
             check_not_emergency(state, tenant, "number", &self.number)?;

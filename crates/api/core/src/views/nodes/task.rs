@@ -21,6 +21,7 @@ pub enum TaskKind {
     Transcript,
     Redelivery,
     Invitation,
+    MissedCall,
 }
 
 /// An unfinished task at another system.
