@@ -32,6 +32,7 @@ mod scheduled_calls;
 mod sipp;
 mod softphones;
 mod supervisors;
+mod timetables;
 pub(crate) mod tls;
 mod torture;
 mod transfers;

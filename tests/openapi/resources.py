@@ -35,6 +35,11 @@ def reports(api: Api) -> None:
     assert api.items("get_tenants_tenant_calls_id_quality_reports", TENANT, call) == []
     interaction = api.items("get_tenants_tenant_interactions", TENANT, outcome="answered,missed,voicemail,failed")[0]
     assert api.call("get_tenants_tenant_interactions_id", TENANT, interaction["id"])["timeline"][0]["kind"] == "dialled"
+    api.call("put_tenants_tenant_interactions_id_note", TENANT, interaction["id"], body=api.example("CallNoteBody"))
+    renamed = {"method": "PATCH", "list": "extensions", "key": "101", "body": {"name": "Ann"}}
+    assert api.call("post_tenants_tenant_impact", TENANT, body={"changes": [renamed]})["refused"] == 0
+    limited = {"method": "PATCH", "list": "tenants", "key": TENANT, "body": {"limits": {"calls": 1}}}
+    assert api.call("post_impact", body={"changes": [limited]})["calls_tried"] > 0
     api.call("get_tenants_tenant_reports_missed_calls", TENANT, timezone="Europe/London")
     api.call("get_tenants_tenant_explain", TENANT, from_="101", to="+442079460000")
     api.call("get_tenants_tenant_queues_queue_figures", TENANT, "support")

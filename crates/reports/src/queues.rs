@@ -58,7 +58,7 @@ impl QueuesBy {
         let call = match &record.entry {
             QueueEntry::Call(call) => call,
             QueueEntry::Missed(queue) => return (self == QueuesBy::Agent).then_some((queue, &record.agent)),
-            QueueEntry::Presence { .. } => return None,
+            QueueEntry::Presence { .. } | QueueEntry::Note(_) => return None,
         };
         let value = match self {
             QueuesBy::Agent | QueuesBy::Outcome if !call.result.is_answered() => return None,

@@ -11,8 +11,8 @@ use tandem_encoding::encode;
 use tandem_reports::periods::{DAY_MS, pieces};
 use tandem_reports::queues::{QueueQuery, QueueReport, QueueReportRow, QueuesBy, roll_up};
 use tandem_state::archive::{ArchivePayload, Stream};
-use tandem_state::queues::log::{QueueEntry, QueueRecord};
-use tandem_state::{ClusterTime, State, TenantId};
+use tandem_state::queues::log::{CallNote, QueueEntry, QueueRecord};
+use tandem_state::{ClusterTime, InteractionId, State, TenantId};
 
 use super::catalog::read;
 use super::index::keys::Rows;
@@ -21,6 +21,9 @@ use super::{Archive, ArchiveError};
 
 /// How often a report is summed if the tenant's records keep moving from the state to the archive meanwhile.
 const TRIES_MAX: usize = 3;
+
+/// The most versions of notes that are read for one call.
+const NOTES_MAX: usize = 200;
 
 /// A call's place in a list: its arrival and its ID.
 pub type QueueCallKey = (ClusterTime, u64);
@@ -31,6 +34,7 @@ enum Class {
     Call,
     Span,
     LongSpan,
+    Note,
 }
 
 impl Class {
@@ -39,6 +43,7 @@ impl Class {
             QueueEntry::Presence { length_ms: ..DAY_MS, .. } => Class::Span,
             QueueEntry::Presence { .. } => Class::LongSpan,
             QueueEntry::Call(_) | QueueEntry::Missed(_) => Class::Call,
+            QueueEntry::Note(_) => Class::Note,
         }
     }
 
@@ -48,12 +53,19 @@ impl Class {
 }
 
 fn place(record: &QueueRecord) -> QueueCallKey {
-    (record.counted_at(), record.call().map_or(0, |call| call.id))
+    match &record.entry {
+        QueueEntry::Note(note) => (record.at, note.written_at.0),
+        _ => (record.counted_at(), record.call().map_or(0, |call| call.id)),
+    }
 }
 
 fn shortened(mut record: QueueRecord) -> QueueRecord {
     if let QueueEntry::Call(call) = &mut record.entry {
         (call.call, call.interaction, call.caller, call.note) = Default::default();
+    }
+    if let QueueEntry::Note(note) = &mut record.entry {
+        **note =
+            CallNote { interaction: note.interaction, written_at: note.written_at, ..CallNote::default() };
     }
     record
 }
@@ -148,6 +160,37 @@ impl Archive {
             }
         }
         Ok(found.into_iter().rev().take(limit).collect())
+    }
+
+    /// Each author's latest note on an interaction that ran during `period`, oldest first. Blocks.
+    pub fn call_notes(
+        &self,
+        tenant: TenantId,
+        interaction: InteractionId,
+        period: Range<ClusterTime>,
+    ) -> Result<Vec<CallNote>, ArchiveError> {
+        let (index, first) = (self.current_catalog_of(Stream::Queues)?, self.first_retained(Stream::Queues));
+        let keys = Class::Note.key(tenant, (period.start, 0))..Class::Note.key(tenant, (period.end, 0));
+        let is_own = |record: QueueRecord| matches!(record.entry, QueueEntry::Note(note) if note.interaction == interaction);
+        let accept = |key: &[u8], value: &[u8]| Ok(last_number(key) >= first && is_own(read(value)?));
+        let mut numbers = Vec::from_iter(
+            index
+                .greatest_keys(Stream::Queues, keys, period, NOTES_MAX, &accept)?
+                .into_iter()
+                .map(|key| last_number(&key)),
+        );
+        numbers.sort_unstable();
+        let mut notes: Vec<CallNote> = Vec::new();
+        for seq in numbers {
+            if let ArchivePayload::Queue(record) = self.record(Stream::Queues, seq)?.payload
+                && let QueueEntry::Note(note) = record.entry
+            {
+                notes.retain(|earlier| earlier.author != note.author);
+                notes.push(*note);
+            }
+        }
+        notes.retain(|note| !(note.text.is_empty() && note.outcome.is_empty()));
+        Ok(notes)
     }
 
     /// Whether a returning tenant's record is here already. An erasure may have changed either copy.

@@ -94,7 +94,7 @@ impl QueueTotals {
         let calls = &mut all.calls;
         calls.offered = 1;
         match &record.entry {
-            QueueEntry::Presence { .. } => calls.offered = 0,
+            QueueEntry::Presence { .. } | QueueEntry::Note(_) => calls.offered = 0,
             QueueEntry::Missed(_) => all.missed_offers = 1,
             QueueEntry::Call(call) if call.result == QueueResult::Overflowed => calls.left = 1,
             QueueEntry::Call(call) if call.result == QueueResult::Abandoned => {

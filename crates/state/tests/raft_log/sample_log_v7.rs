@@ -254,6 +254,42 @@ fn debits() -> Vec<Proposal> {
     commands.into_iter().zip(990..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
 }
 
+/// A rota, an emergency paging group, a bell, notices of missed calls and a note on a call.
+fn calendar() -> Vec<Proposal> {
+    use serde_json::{from_value, json};
+    use tandem_state::TenantId;
+    use tandem_state::calls::repeats::Occurrence;
+    use tandem_state::config::{Conference, ConfigChange, Number, Rota, ScheduledCall};
+    use tandem_state::queues::QueueAction;
+    use tandem_state::queues::log::{CallNote, QueueEntry, QueueRecord};
+    let shift = json!({"to": "101", "hours": {"open": ["Sat-Sun 00:00-24:00"]}, "until": "2027-06-01T00:00"});
+    let rota: Rota = from_value(json!({"name": "duty", "members": ["101", "+447700900123"],
+        "starts": "2027-01-04T09:00", "shifts": [shift], "backups": 1, "overflow": {"mailbox": "101"}}))
+    .unwrap();
+    let room: Conference = from_value(json!({"name": "alarm", "pages": true, "emergency": true, "calls": ["101"]})).unwrap();
+    let page: Number = from_value(json!({"number": "803", "to": {"room": "alarm"}})).unwrap();
+    let did: Number = from_value(json!({"number": "+442079460803", "to": {"rota": "duty"},
+        "missed_calls": {"emails": ["office@acme.example"]}}))
+    .unwrap();
+    let bell: ScheduledCall =
+        from_value(json!({"id": "bell", "calls": "803", "by": "101", "repeats": {"times": ["Mon-Fri 08:55"]}})).unwrap();
+    let changes = vec![
+        ConfigChange::put("acme", rota),
+        ConfigChange::put("acme", room),
+        ConfigChange::put("acme", page),
+        ConfigChange::put("acme", did),
+        ConfigChange::put("acme", bell),
+    ];
+    let (tenant, at) = (TenantId(1), ClusterTime(2_996));
+    let note = Box::new(CallNote { author: "101".into(), text: "Call again".into(), ..CallNote::default() });
+    let commands = [
+        Command::Configure { changes },
+        IntegrationAction::Repeat(Occurrence { tenant, id: "bell".into(), at }).into(),
+        QueueAction::Archive(vec![QueueRecord { tenant, at, agent: "101".into(), entry: QueueEntry::Note(note) }]).of(tenant),
+    ];
+    commands.into_iter().zip(1_200..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
+}
+
 fn commands() -> Vec<Command> {
     let test = |action| IntegrationAction::TrunkTest("carrier".into(), Box::new(action)).into();
     let order = TestOrder { did: "+442079460199".into(), ..TestOrder::default() };
@@ -271,6 +307,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         at(2_980, contracts()),
         at(2_990, debits()),
         at(2_995, duties()),
+        at(2_996, calendar()),
     ]);
     [genesis(), at(2_000, raise())].into_iter().chain(own).collect()
 }

@@ -269,6 +269,10 @@ fn queue_item(view: &State, record: &QueueRecord) -> Value {
     let (at, agent) = (rfc3339(record.at), &record.agent);
     match &record.entry {
         QueueEntry::Call(_) => json!(tandem_api_core::views::queue_call::QueueCallView::of(view, record)),
+        QueueEntry::Note(note) => {
+            json!({"call": note.interaction.to_string(), "at": rfc3339(note.written_at),
+            "author": note.author, "outcome": note.outcome, "note": note.text})
+        }
         QueueEntry::Missed(queue) => json!({"at": at, "agent": agent, "missed_in": queue}),
         QueueEntry::Presence { length_ms, pause } => {
             json!({"until": at, "agent": agent, "logged_in_s": length_ms / 1_000, "pause": pause})

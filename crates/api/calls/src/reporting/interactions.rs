@@ -30,6 +30,7 @@ use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{CallDirection, ClusterTime, InteractionId, TenantId};
 use utoipa::IntoParams;
 
+use super::call_notes;
 use super::cdrs::{cdr_view, variant};
 
 /// A search returns a short page after this time.
@@ -201,7 +202,9 @@ fn read(
             return Ok(true);
         }
         let has_room = items.len() < limit;
-        items.extend(has_room.then_some(view));
+        if has_room {
+            items.push(InteractionView { notes: call_notes::of(&archive, session, tenant, &call)?, ..view });
+        }
         Ok(has_room)
     })?;
     // A search by number finds each call at that number's first attempt.
@@ -236,6 +239,22 @@ pub(crate) async fn show(
     blocking(move || detail((&api, &reader), &session, tenant, id).map(|view| session.respond(view))).await?
 }
 
+/// An ended call that the session may see.
+pub(super) fn find(
+    reader: &HistoryReader<'_>,
+    session: &Session,
+    tenant: TenantId,
+    id: InteractionId,
+) -> Result<Interaction, Problem> {
+    let call = History::new(&session.view, tenant).interaction(reader.cdrs_of(tenant, id)?);
+    let extension = session.only_extension();
+    let call = call.filter(|call| Visible { call, extension }.is_shown() && session.sees_time(call.start));
+    if !reader.has_all_since(call.as_ref().map(|call| call.start).unwrap_or_default()) {
+        return Err(not_indexed());
+    }
+    call.ok_or_else(unknown)
+}
+
 fn detail(
     (api, reader_of_recordings): (&Api, &AudioReader),
     session: &Session,
@@ -244,17 +263,12 @@ fn detail(
 ) -> Result<InteractionDetailView, Problem> {
     let archive = api.cluster.archive();
     let reader = archive.history()?;
-    let call = History::new(&session.view, tenant).interaction(reader.cdrs_of(tenant, id)?);
-    let extension = session.only_extension();
-    let call = call.filter(|call| Visible { call, extension }.is_shown() && session.sees_time(call.start));
-    if !reader.has_all_since(call.as_ref().map(|call| call.start).unwrap_or_default()) {
-        return Err(not_indexed());
-    }
-    let call = call.ok_or_else(unknown)?;
-    let visible = Visible { call: &call, extension };
+    let call = find(&reader, session, tenant, id)?;
+    let visible = Visible { call: &call, extension: session.only_extension() };
+    let notes = call_notes::of(&archive, session, tenant, &call)?;
     let mut summaries = call.cdrs.iter().filter_map(|cdr| cdr.summary.as_ref());
     Ok(InteractionDetailView {
-        call: visible.view(callback(&reader, tenant, &call)?),
+        call: InteractionView { notes, ..visible.view(callback(&reader, tenant, &call)?) },
         timeline: timeline(visible, session.is_operator()),
         timeline_truncated: summaries.any(|summary| summary.timeline.is_truncated()),
         cdrs: visible.cdrs().map(|cdr| cdr_view(api, session, cdr.clone())).collect(),
@@ -292,6 +306,6 @@ fn recordings(
     Ok(visible.filter_map(|row| RecordingView::of(&session.view, tenant, row)).collect())
 }
 
-fn unknown() -> Problem {
+pub(super) fn unknown() -> Problem {
     Problem::not_found("the tenant has no ended call with this interaction ID")
 }

@@ -95,6 +95,16 @@ impl Person {
                     call.note.clear();
                 }
             }
+            QueueEntry::Note(note) => {
+                let named =
+                    note.parties.iter_mut().map(|number| blanker.number(number)).filter(|is_named| *is_named);
+                if named.count() > 0 || is_agent {
+                    note.text.clear();
+                }
+                if is_agent {
+                    (note.author, note.author_name) = Default::default();
+                }
+            }
             QueueEntry::Presence { pause: Some(reason), .. } if is_agent => reason.clear(),
             QueueEntry::Presence { .. } | QueueEntry::Missed(_) => {}
         }

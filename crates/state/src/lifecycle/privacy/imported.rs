@@ -102,5 +102,8 @@ fn parties_in_queue(record: &QueueRecord) -> Vec<String> {
     if let QueueEntry::Call(call) = &record.entry {
         numbers.extend([call.caller.clone(), call.dialled.clone()]);
     }
+    if let QueueEntry::Note(note) = &record.entry {
+        numbers.extend_from_slice(&note.parties);
+    }
     numbers
 }

@@ -51,6 +51,31 @@ pub enum QueueEntry {
         #[n(2)]
         pause: Option<String>,
     },
+    /// A note on any call, by the record's `agent`. The record has the time of the call's start, so it lasts as long as
+    /// the call's CDRs.
+    #[n(4, since = 7)]
+    Note(#[n(1)] Box<CallNote>),
+}
+
+/// A user's note on a call. It replaces that user's earlier note on the call, and an empty one removes it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct CallNote {
+    #[n(1)]
+    pub interaction: InteractionId,
+    #[n(2)]
+    pub written_at: ClusterTime,
+    /// The author's login or extension, and the name that people see.
+    #[n(3)]
+    pub author: String,
+    #[n(4)]
+    pub author_name: String,
+    /// The numbers of the call's parties, whose erasure also removes the text.
+    #[n(5)]
+    pub parties: Vec<String>,
+    #[n(6)]
+    pub outcome: String,
+    #[n(7)]
+    pub text: String,
 }
 
 /// One caller's stay in one queue.

@@ -81,6 +81,25 @@ pub struct InteractionView {
     pub called_back: Option<bool>,
     /// Callback. The first such call that was answered, or else the latest.
     pub callback: Option<CallbackView>,
+    /// Notes. Each author's note on the call, oldest first. Omitted if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<CallNoteView>,
+}
+
+/// A user's note on a call.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CallNoteView {
+    /// Written at. When the author last changed it.
+    #[schema(format = DateTime)]
+    pub at: String,
+    /// Author. The author's name, or else the login or extension. Example: `"Ann Lee"`.
+    pub author: String,
+    /// Own. Whether you are the author.
+    pub own: bool,
+    /// Outcome code. A short label, or empty. Example: `"quote sent"`.
+    pub outcome: String,
+    /// Note. The text, or empty. Example: `"Wants a call on Monday"`.
+    pub note: String,
 }
 
 /// A call back to the caller of an unanswered call.
@@ -215,6 +234,7 @@ impl<'a> Visible<'a> {
             talk_s: call.talk_s,
             cost: costs.reduce(|sum, cost| Money(sum.0.saturating_add(cost.0))).map(|sum| sum.to_string()),
             currency: call.cdrs.first().map(|cdr| cdr.currency.clone()).unwrap_or_default(),
+            notes: Vec::new(),
             called_back: callback.as_ref().map(Option::is_some),
             callback: callback.flatten().map(|one| CallbackView {
                 interaction: one.interaction.to_string(),

@@ -1,0 +1,126 @@
+//! Whatever depends on the calendar: an on-call rota, a bell on a timetable, and an emergency page that passes both DND
+//! and another page.
+
+use std::time::Duration;
+
+use jiff::{Timestamp, ToSpan};
+use serde_json::{Value, json};
+
+use crate::support::carrier::answer_next_call;
+use crate::support::demo::{Account, Demo};
+use crate::support::phone::{Call, Phone};
+use crate::support::{SOON, eventually};
+
+/// An extension for each node, with its phone there.
+fn phones<const N: usize>(demo: &Demo, nodes: [u8; N]) -> ([Account; N], [Phone; N]) {
+    let accounts = nodes.map(|_| demo.account());
+    let mut both = accounts.iter().zip(nodes);
+    let phones = nodes.map(|_| both.next().map(|(one, node)| Phone::registered(demo, one, node)).expect("N"));
+    (1..=3).for_each(|node| accounts.iter().for_each(|account| demo.await_registrations(node, account, 1)));
+    (accounts, phones)
+}
+
+fn put(demo: &Demo, path: &str, body: &Value) {
+    let (status, text) = demo.request(1, "PUT", &format!("/v1/tenants/acme/{path}"), &body.to_string()).expect("an answer");
+    assert_eq!(status, 200, "{text}");
+}
+
+/// Uploads a built-in prompt under this name.
+fn upload(demo: &Demo, name: &str) {
+    let file = demo.dir.join("recording.wav");
+    std::fs::write(&file, demo.download(1, "/v1/prompt-sets/es/goodbye")).expect("the demo's directory");
+    assert_eq!(demo.cli(1, &["objects", "put", "--tenant", "acme", name, file.to_str().expect("a path")]).0, 0);
+}
+
+fn auto_answer(phone: &mut Phone, within: Duration) -> Call {
+    let mut call = phone.incoming_within(within).expect("a page");
+    assert!(call.invite.get("Call-Info").is_some_and(|info| info.contains("answer-after=0")));
+    phone.answer(&mut call, 200, "OK");
+    call
+}
+
+#[test]
+fn a_rota_escalates_from_the_person_on_call_and_the_calls_note_outlasts_its_node() {
+    let demo = Demo::start();
+    let ([_, b, c], [mut ann, mut ben, mut carla]) = phones(&demo, [1, 2, 3]);
+    let starts = (Timestamp::now() - (8 * 24).hours()).strftime("%Y-%m-%dT%H:%M").to_string();
+    let rota = json!({"name": "duty", "members": [c.number, b.number], "starts": starts, "backups": 1, "ring": "3s"});
+    demo.apply(&json!({"tenants": [{"name": "acme", "rotas": [rota], "numbers": [{"number": "650", "to": {"rota": "duty"}}]}]}));
+    demo.await_applied();
+    assert_eq!(demo.items(2, "/v1/tenants/acme/rotas")[0]["on_call"], b.number);
+
+    let mut out = ann.call("650");
+    let first = ben.ring_incoming();
+    ben.await_cancel(&first);
+    ben.send_487(&first);
+    let mut inc = answer_next_call(&mut carla);
+    ann.expect(&mut out, 200);
+    carla.hang_up(&mut inc);
+    ann.await_bye(&out);
+
+    let call = eventually(SOON, "the call's history", || demo.items(2, "/v1/tenants/acme/interactions").pop());
+    let path = format!("/v1/tenants/acme/interactions/{}", call["id"].as_str().expect("an ID"));
+    for note in ["first", "Sent an engineer"] {
+        let body = json!({"outcome": "solved", "note": note}).to_string();
+        assert_eq!(demo.request(2, "PUT", &format!("{path}/note"), &body).expect("the node answers").0, 204);
+    }
+    demo.kill(2);
+    let shown = eventually(SOON, "the note at another node", || {
+        let shown: Value = serde_json::from_str(&demo.get(3, &path).ok()?.1).ok()?;
+        (shown["notes"][0]["note"] == "Sent an engineer").then_some(shown)
+    });
+    assert_eq!(shown["notes"].as_array().map(Vec::len), Some(1));
+    assert_eq!(json!([shown["timeline"][1]["kind"], shown["timeline"][1]["name"]]), json!(["rota", "duty"]));
+}
+
+#[test]
+fn a_bell_rings_at_its_time_on_every_phone_although_the_leader_is_lost() {
+    let demo = Demo::start();
+    let leader = demo.leader(1).expect("a leader");
+    let node = leader % 3 + 1;
+    let (accounts, mut rooms) = phones(&demo, [node; 6]);
+    upload(&demo, "bell");
+    let group = json!({"name": "all", "pages": true, "calls": accounts.each_ref().map(|one| &one.number)});
+    demo.apply(&json!({"tenants": [{"name": "acme", "timezone": "UTC", "rooms": [group],
+        "numbers": [{"number": "803", "to": {"room": "all"}}]}]}));
+    let time = (Timestamp::now() + 65.seconds()).strftime("%a %H:%M").to_string();
+    let bell = json!({"calls": "803", "by": accounts[0].number, "to": {"play": "bell"}, "repeats": {"times": [time]}});
+    put(&demo, "appointments/bell", &bell);
+    demo.kill(leader);
+
+    let calls = rooms.each_mut().map(|phone| auto_answer(phone, Duration::from_secs(80)));
+    rooms.iter_mut().zip(&calls).for_each(|(phone, call)| drop(phone.await_bye(call)));
+    let waiting = eventually(SOON, "only the timetable is left", || {
+        Some(demo.items(node, "/v1/tenants/acme/appointments")).filter(|all| all.len() == 1)
+    });
+    let next: Timestamp = waiting[0]["next"].as_str().expect("a next time").parse().expect("a time");
+    assert!(next > Timestamp::now() + (6 * 24).hours(), "{next}");
+    assert!(rooms[0].incoming_within(Duration::from_secs(3)).is_none(), "the bell rings once");
+}
+
+#[test]
+fn a_recorded_emergency_page_passes_dnd_and_ends_another_page() {
+    let demo = Demo::start();
+    let ([_, _, c, d], [mut office, mut head, mut class, mut quiet]) = phones(&demo, [1, 2, 3, 2]);
+    upload(&demo, "lockdown");
+    let calls = [&c.number, &d.number];
+    let rooms = json!([{"name": "all", "pages": true, "calls": calls},
+        {"name": "alarm", "pages": true, "calls": calls, "plays": "lockdown", "emergency": true}]);
+    let numbers = json!([{"number": "803", "to": {"room": "all"}}, {"number": "804", "to": {"room": "alarm"}}]);
+    demo.apply(&json!({"tenants": [{"name": "acme", "rooms": rooms, "numbers": numbers}]}));
+    put(&demo, &format!("reach/{}", d.number), &json!({"do_not_disturb": true}));
+    demo.await_applied();
+
+    let mut page = office.call("803");
+    office.expect(&mut page, 200);
+    let listening = auto_answer(&mut class, SOON);
+    assert!(quiet.incoming_within(Duration::from_secs(1)).is_none(), "an ordinary page respects DND");
+
+    let mut alarm = head.call("804");
+    head.expect(&mut alarm, 200);
+    class.await_bye(&listening);
+    let (first, second) = (auto_answer(&mut quiet, SOON), auto_answer(&mut class, SOON));
+    head.await_bye(&alarm);
+    quiet.await_bye(&first);
+    class.await_bye(&second);
+}
