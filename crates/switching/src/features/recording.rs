@@ -14,6 +14,12 @@ use tandem_state::{CallEpoch, Command, Principal, State, TenantId};
 /// The refusal of `*1` in a tenant without recording.
 pub(crate) const UNAVAILABLE: &str = "unavailable";
 
+/// Whether `*1` is a code for this extension. Otherwise the other party gets the keys.
+pub(super) fn has_code(view: &tandem_state::State, tenant: tandem_state::TenantId, extension: &str) -> bool {
+    let mode = view.extension(tenant, extension).and_then(|own| own.record);
+    view.recording_quota(tenant).is_some() && mode != Some(tandem_state::config::RecordingMode::Never)
+}
+
 /// The chunks of one recording, in order. A call that moves is recorded by each owner in turn.
 pub type Chunks = BTreeMap<(CallEpoch, u32), Chunk>;
 

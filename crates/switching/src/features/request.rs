@@ -132,9 +132,11 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
                 action.map(|action| Input::Control(Box::new(ControlOrder { legs: vec![leg], action })));
             Response { input, commit: None }
         }
-        Request::ToggleRecording { .. } if view.recording_quota(tenant).is_none() => answer(
-            Input::RecordingDecision(RecordingEventKind::Refused(super::recording::UNAVAILABLE.to_owned())),
-        ),
+        Request::ToggleRecording { extension } if !super::recording::has_code(view, tenant, &extension) => {
+            answer(Input::RecordingDecision(RecordingEventKind::Refused(
+                super::recording::UNAVAILABLE.to_owned(),
+            )))
+        }
         Request::ToggleRecording { extension } => {
             propose(Some(Command::SetRecording { call: id, by: Some(extension), on: None }))
         }
