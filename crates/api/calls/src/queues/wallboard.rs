@@ -16,6 +16,7 @@ use tandem_api_core::session::Session;
 use tandem_api_core::token;
 use tandem_callflow::reason;
 use tandem_state::config::Queue;
+use tandem_state::config::Resource as _;
 use tandem_state::queues::{DisplayLink, QueueAction};
 use tandem_state::{QueueStats, State, StatsSubject, TenantId};
 use utoipa::ToSchema;
@@ -56,6 +57,8 @@ struct WallboardQueue {
     waiting: usize,
     /// Longest wait. Of the callers who wait, in seconds. Example: `45`.
     wait_s: u64,
+    /// Callbacks. The callers who have hung up, and wait to be called back. Example: `1`.
+    callbacks: usize,
     /// Today. The totals since midnight.
     today: StatsView,
     /// Alerts. The keys of the queue's `thresholds` that are reached. Example: `["waiting"]`.
@@ -114,6 +117,7 @@ impl WallboardQueue {
             display_name: queue.label().to_owned(),
             waiting,
             wait_s,
+            callbacks: view.callbacks(tenant).filter(|one| one.queue() == Some(&queue.name)).count(),
             today,
             alerts,
         }
