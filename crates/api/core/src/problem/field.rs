@@ -16,10 +16,10 @@ const QUOTED_MAX: usize = 300;
 
 /// Parses JSON. A value that does not match the schema gets 422 with its path.
 pub fn parse<T: DeserializeOwned>(json: &[u8]) -> Result<T, Problem> {
-    Json::<T>::from_bytes(json).map(|Json(value)| value).map_err(|rejection| refusal(&rejection))
+    Json::<T>::from_bytes(json).map(|Json(value)| value).map_err(|rejection| refusal(&rejection, json))
 }
 
-fn refusal(rejection: &JsonRejection) -> Problem {
+fn refusal(rejection: &JsonRejection, json: &[u8]) -> Problem {
     let (is_mismatch, cause) = match rejection {
         JsonRejection::JsonDataError(error) => (true, error.source()),
         JsonRejection::JsonSyntaxError(error) => (false, error.source()),
@@ -30,6 +30,13 @@ fn refusal(rejection: &JsonRejection) -> Problem {
     let (path, error) =
         text.split_once(": ").filter(|(path, _)| !path.contains(' ')).unwrap_or(("", text.as_str()));
     let error = truncate(error, QUOTED_MAX);
+    // serde_json reports an object with no key or several keys, in place of an enum, as a syntax error.
+    if !is_mismatch && serde_json::from_slice::<serde_json::Value>(json).is_ok() {
+        return Problem::invalid(
+            if path.is_empty() { "body" } else { truncate(path, QUOTED_MAX) },
+            "must have exactly one key",
+        );
+    }
     if !is_mismatch {
         return Problem::bad_request(format!("the request body is not valid JSON: {error}"));
     }

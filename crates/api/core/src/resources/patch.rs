@@ -8,8 +8,8 @@ use super::{Fields, public_fields};
 use crate::config_edge::HostEnv;
 use crate::problem::Problem;
 
-/// A JSON merge patch (RFC 7396): the fields to change. `null` resets a field, objects are merged, and lists are
-/// replaced. Example: `{"name": "Reception", "forward": {"busy": null}}`.
+/// A JSON merge patch (RFC 7396): the fields to change. `null` resets a field, objects are merged, and lists and
+/// destinations are replaced. Example: `{"name": "Reception", "forward": {"busy": null}}`.
 #[derive(Debug, ToSchema)]
 #[schema(value_type = Object)]
 pub struct MergePatch(pub(super) Fields);
@@ -21,20 +21,31 @@ impl MergePatch {
         let removed = self.0.iter().filter(|(_, value)| value.is_null());
         let blanks = removed.filter_map(|(name, _)| blank_of(stored, domain, name).transpose());
         let blanks = blanks.collect::<Result<Fields, Problem>>()?;
-        let mut body = public_fields(stored);
-        merge(&mut body, self.0);
-        body.extend(blanks);
-        Ok(body)
+        let merged = |replaces_choice| {
+            let mut body = public_fields(stored);
+            merge(&mut body, self.0.clone(), replaces_choice);
+            body.extend(blanks.clone());
+            body
+        };
+        // A destination such as `{"queue": "sales"}` takes only one key, so a patch with another key replaces it.
+        let is_valid = |body: &Fields| (stored.kind().info().from_fields)(body.clone()).is_ok();
+        let (plain, replaced) = (merged(false), merged(true));
+        Ok(if plain != replaced && !is_valid(&plain) && is_valid(&replaced) { replaced } else { plain })
     }
 }
 
-fn merge(target: &mut Fields, patch: Fields) {
+/// With `replaces_choice`, an object of one text gives way to a patch of one text.
+fn merge(target: &mut Fields, patch: Fields, replaces_choice: bool) {
+    let is_choice = |object: &Fields| object.len() == 1 && object.values().all(Value::is_string);
     for (name, value) in patch {
         match value {
             Value::Null => drop(target.remove(&name)),
             Value::Object(patch) => {
                 let mut inner = target.get(&name).and_then(Value::as_object).cloned().unwrap_or_default();
-                merge(&mut inner, patch);
+                if replaces_choice && is_choice(&inner) && is_choice(&patch) {
+                    inner.clear();
+                }
+                merge(&mut inner, patch, replaces_choice);
                 target.insert(name, Value::Object(inner));
             }
             value => drop(target.insert(name, value)),
@@ -82,7 +93,16 @@ mod tests {
         let mut target = object(json!({"a": 1, "b": {"c": 2, "d": 3}, "e": [1, 2], "f": "text", "g": 4}));
         let patch =
             json!({"a": null, "b": {"c": null, "x": 5}, "e": [3], "f": {"y": 6, "z": null}, "h": null});
-        merge(&mut target, object(patch));
+        merge(&mut target, object(patch), false);
         assert_eq!(target, object(json!({"b": {"d": 3, "x": 5}, "e": [3], "f": {"y": 6}, "g": 4})));
+    }
+
+    #[test]
+    fn a_destination_of_another_kind_replaces_the_stored_one() {
+        let number: tandem_state::config::Number =
+            serde_json::from_value(json!({"number": "800", "to": {"queue": "sales"}})).unwrap();
+        let patch = json!({"to": {"mailbox": "101"}}).as_object().cloned().unwrap();
+        let body = MergePatch(patch).apply_to(&number, "acme.example").ok().unwrap();
+        assert_eq!(body["to"], json!({"mailbox": "101"}));
     }
 }
