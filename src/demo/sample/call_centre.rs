@@ -3,7 +3,7 @@
 use tandem_state::queues::log::{QueueCall, QueueEntry, QueueRecord, QueueResult};
 use tandem_state::{Absence, CallDirection, Cdr, ClusterTime, Command, Party, TenantId};
 
-use super::calls::CallMaker;
+use super::calls::{CallMaker, note_dialled};
 
 const QUEUE: &str = "support";
 const AGENTS: [&str; 3] = ["105", "106", "107"];
@@ -92,6 +92,7 @@ impl CallCentre {
                 .filter(|score| *score > 0);
         }
         self.note(cdr.end, agent.map_or("", |own| &own.number), QueueEntry::Call(Box::new(call)));
+        note_dialled(&mut cdr, dialled);
         self.cdrs.push(cdr);
         Some(())
     }

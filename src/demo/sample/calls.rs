@@ -1,5 +1,6 @@
 //! Invents calls as CDRs: internal, inbound and outbound, with their carriers and media quality.
 
+use tandem_state::calls::{CallSummary, Decision, DecisionKind, Timeline};
 use tandem_state::config::{Extension, Number, Trunk};
 use tandem_state::{
     CallDirection, CallEpoch, CallId, CarrierResponse, Cause, Cdr, ClusterTime, InteractionId, NodeId, Party,
@@ -44,6 +45,16 @@ pub(super) struct CallMaker<'a> {
     node: NodeId,
 }
 
+/// Notes the DID that an inbound call has dialled, and who has answered it.
+pub(super) fn note_dialled(cdr: &mut Cdr, did: &str) {
+    let mut timeline = Timeline::of_dialled(did);
+    if let Some(answer) = cdr.answer {
+        timeline.note(answer.since_ms(cdr.start), Decision::by(DecisionKind::Connected, &cdr.to.number));
+    }
+    cdr.summary =
+        Some(Box::new(CallSummary { start: cdr.start, direction: cdr.direction, from: None, timeline }));
+}
+
 impl<'a> CallMaker<'a> {
     pub(super) fn new(view: &'a State, node: NodeId) -> CallMaker<'a> {
         CallMaker { view, random: Random::default(), node }
@@ -55,13 +66,13 @@ impl<'a> CallMaker<'a> {
         let (tenant, _) = view.tenant_by_name(tenant)?;
         let (own, outside) = (self.extension(tenant, "")?, self.outside_party()?);
         let direction = self.random.weighted(DIRECTIONS.into_iter())?;
-        let (from, to) = match direction {
-            CallDirection::Outbound => (own, outside),
-            CallDirection::Internal => (self.extension(tenant, &own.number)?, own),
-            CallDirection::Inbound if self.random.chance(70) => (outside, own),
+        let (from, to, did) = match direction {
+            CallDirection::Outbound => (own, outside, None),
+            CallDirection::Internal => (self.extension(tenant, &own.number)?, own, None),
+            CallDirection::Inbound if self.random.chance(70) => (outside, own, None),
             CallDirection::Inbound => {
                 let dids = view.all_of::<Number>(tenant).filter(|did| did.number.starts_with('+'));
-                (outside, Party { number: self.random.pick(dids)?.number.clone(), name: String::new() })
+                (outside, own, Some(self.random.pick(dids)?.number.as_str()))
             }
         };
         let is_outbound = direction == CallDirection::Outbound;
@@ -87,6 +98,7 @@ impl<'a> CallMaker<'a> {
             let talk_s = self.random.between(12, longest_s);
             self.answer(&mut cdr, talk_s);
         }
+        did.into_iter().for_each(|did| note_dialled(&mut cdr, did));
         Some(cdr)
     }
 
