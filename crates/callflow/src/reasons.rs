@@ -53,7 +53,7 @@ codes! {
     UnknownOutcome: "The step does not have this outcome.",
     UnknownVariable: "No step of the call flow sets the variable.",
     Loop: "Steps or forwards lead back to themselves.",
-    Nested: "A reseller cannot have a reseller, nor a markup be based on a markup.",
+    Nested: "A reseller cannot have a reseller, and only four markups can build on each other.",
     CurrencyMismatch: "The currency differs from that of a related resource or of imported rates.",
     AccountUnsettled: "The account has a balance, active paid calls or charges without an invoice.",
     EmergencyNumber: "An emergency number cannot be called automatically.",

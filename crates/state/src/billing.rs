@@ -27,6 +27,7 @@ pub(crate) mod issuer;
 pub(crate) mod ledger;
 mod ledger_action;
 pub mod legacy;
+pub(crate) mod markup;
 mod meter;
 pub mod money;
 pub(crate) mod month;

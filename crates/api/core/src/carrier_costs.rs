@@ -26,12 +26,10 @@ pub fn backdated_periods(view: &State) -> Vec<Range<ClusterTime>> {
     periods
 }
 
-/// The backdated periods of a deck, and of the base of its markup.
+/// The backdated periods of a deck, and of the bases of its markup.
 fn periods_of<'a>(view: &'a State, deck: &str) -> impl Iterator<Item = Range<ClusterTime>> + use<'a> {
-    let deck = view.find::<RateDeck>(TenantId::PROVIDER, deck);
-    let names =
-        deck.into_iter().flat_map(|deck| deck.markup.iter().map(|markup| &markup.on).chain([&deck.name]));
-    names.flat_map(move |name| view.rate_tables(name)).filter_map(period_of)
+    let layers = view.find::<RateDeck>(TenantId::PROVIDER, deck).map(|deck| deck.layers(view));
+    layers.into_iter().flatten().flat_map(move |layer| view.rate_tables(&layer.name)).filter_map(period_of)
 }
 
 fn period_of(table: &RateTable) -> Option<Range<ClusterTime>> {

@@ -135,6 +135,27 @@ async fn a_reseller_neither_sees_nor_uses_what_another_owns() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_reseller_builds_a_special_price_on_its_own_markup() {
+    let (shop, _) = with_two_resellers().await;
+    let rate = |prefix: &str, price: &str| json!({"prefix": prefix, "per_minute": price});
+    let retail = json!({"name": "retail", "rates": [rate("+33", "0.10"), rate("+44", "0.05")]});
+    shop.node.apply(json!({"rate_decks": [retail]})).await;
+    let put = async |name: &str, on: &str| {
+        let deck = json!({"currency": "GBP", "markup": {"on": on, "percent": "10"},
+            "rates": [rate("+44", "0.055"), rate("+49", "0.20")]});
+        shop.node.send("PUT", &format!("/v1/rate-decks/{name}"), &shop.rita, deck).await
+    };
+    assert_eq!(put("globex.kiosk", "globex.own").await.status, 200);
+    let rates = get(&shop, &shop.rita, "/v1/rate-decks/globex.kiosk/rates").await;
+    assert_eq!(
+        (rates.column("per_minute"), &rates.body["total"]),
+        (vec!["0.132", "0.055", "0.20"], &json!(3))
+    );
+    put("globex.own", "globex.kiosk").await.assert_problem(422, "leads back");
+    shop.node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_reseller_imports_a_few_future_rate_sheets_into_its_own_deck_only() {
     let (shop, rival) = with_two_resellers().await;
     let import = async |token: &str, deck: &str, year: u32| {

@@ -34,6 +34,8 @@ pub const LEASE_MS_MAX: u64 = 60_000;
 pub const TRUNKS_MAX: usize = 1_000;
 /// Rate decks in the cluster.
 pub const RATE_DECKS_MAX: usize = 1_000;
+/// Markups in a row, each on the rate deck of the one before.
+pub const MARKUPS_MAX: usize = 4;
 /// Inline rates of one rate deck.
 pub const RATES_MAX: usize = 5_000;
 /// Mail relays (SMTP servers).

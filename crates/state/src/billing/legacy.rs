@@ -78,6 +78,8 @@ crate::before_version! { 7:
     pub(super) fn bills_terminated_tenants;
     /// No line of a month without a positive total can be credited.
     pub(super) fn credits_no_negative_month;
+    /// The base of a markup cannot have a markup.
+    pub(super) fn allows_one_markup;
 }
 
 /// Before 6, an account cannot open with more debt than its credit limit, as an exported one may have.

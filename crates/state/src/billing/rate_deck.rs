@@ -7,6 +7,7 @@ use tandem_callflow::step::Schedule;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use crate::billing::markup::Markup;
 use crate::billing::money::Money;
 use crate::billing::origin::CallOrigin;
 use crate::billing::rate::Rate;
@@ -73,43 +74,6 @@ pub struct RateDeck {
 /// The most pairs in `import_map`, and the most bytes of each.
 const IMPORT_MAP_MAX: usize = 64;
 const IMPORT_PAIR_BYTES_MAX: usize = 256;
-
-/// Derives prices from another rate deck, such as a carrier's, by adding a percentage.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Markup {
-    /// Base rate deck. The deck whose prices are marked up. It must have the same currency, and no markup of its own.
-    /// Example: `"carrier-a"`.
-    #[n(1)]
-    pub on: String,
-    /// Percentage. The percentage that is added to each price, from 0 to 1000. Results are rounded up to 0.000001.
-    /// Example: `"20"`.
-    #[n(2)]
-    #[schema(value_type = String)]
-    pub percent: Money,
-}
-
-impl Markup {
-    /// Marks up a rate of the base deck, rounding each price up.
-    pub fn applied(&self, rate: Rate) -> Rate {
-        let more = |Money(amount)| {
-            let percent = i128::from(self.percent.0) + HUNDRED;
-            let raised = (i128::from(amount) * percent + HUNDRED - 1).div_euclid(HUNDRED);
-            Money(i64::try_from(raised).unwrap_or(i64::MAX))
-        };
-        let Rate { per_minute, connect, minimum, off_peak, .. } = rate;
-        Rate {
-            per_minute: more(per_minute),
-            connect: more(connect),
-            minimum: more(minimum),
-            off_peak: off_peak.map(more),
-            ..rate
-        }
-    }
-}
-
-/// 100 percent, in the millionths of [`Money`].
-const HUNDRED: i128 = 100_000_000;
 
 impl Resource for RateDeck {
     const NOUN: &'static str = "rate deck";
@@ -217,32 +181,8 @@ impl Resource for RateDeck {
                 ),
             ));
         }
+        self.markup.iter().try_for_each(|markup| markup.check_chain(state, self))?;
         let own = Reference { kind: Kind::RateDeck, key: self.name.clone() };
-        let users = || state.referring_to(TenantId::PROVIDER, &own);
-        if let Some(markup) = &self.markup {
-            let on = state.find::<RateDeck>(TenantId::PROVIDER, &markup.on);
-            let is_on_markup = on.is_none_or(|on| on.markup.is_some() || on.name == self.name);
-            if is_on_markup || users().any(|by| by.kind == Kind::RateDeck) {
-                return Err(ValidationError::new(
-                    "markup",
-                    reason!(
-                        Nested,
-                        "is based on a rate deck that has a markup itself",
-                        was = "is on a deck that has one too"
-                    ),
-                ));
-            }
-            if on.is_some_and(|on| on.currency != self.currency) {
-                return Err(ValidationError::new(
-                    "markup",
-                    reason!(
-                        CurrencyMismatch,
-                        "is based on a rate deck in another currency",
-                        was = "is on a deck in another currency"
-                    ),
-                ));
-            }
-        }
         check_currency_of_payers(state, &own, &self.currency)
     }
 
@@ -348,18 +288,6 @@ pub(crate) fn check_currency_of_payers(
 mod tests {
     use super::*;
     use crate::fixture::FakeEnv;
-
-    #[test]
-    fn a_markup_is_rounded_up() {
-        let markup = Markup { on: "carrier-a".into(), percent: "12.5".parse().unwrap() };
-        let rate: Rate =
-            serde_json::from_str(r#"{"prefix":"+49","per_minute":"0.000001","connect":"0.08"}"#).unwrap();
-        let marked_up = markup.applied(rate);
-        assert_eq!(
-            (marked_up.per_minute, marked_up.connect, marked_up.minimum),
-            (Money(2), Money(90_000), Money(0))
-        );
-    }
 
     fn deck(prefixes: &[&str]) -> RateDeck {
         let row = |prefix: &&str| format!(r#"{{"prefix":{prefix:?},"per_minute":"0.01"}}"#);

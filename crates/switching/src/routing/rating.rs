@@ -16,7 +16,7 @@ use tandem_state::billing::money::{Money, Tariff};
 use tandem_state::billing::origin::{CallOrigin, Jurisdiction};
 use tandem_state::billing::rates::Rates;
 use tandem_state::billing::{BundleUse, Destination, MinuteBundle};
-use tandem_state::config::{AccountSettings, Markup, Rate, RateDeck, Tenant};
+use tandem_state::config::{AccountSettings, Rate, RateDeck, Tenant};
 use tandem_state::numbers::class::is_mobile;
 use tandem_state::numbers::dial_plan::ExternalNumber;
 use tandem_state::numbers::service::ServiceCost;
@@ -387,9 +387,8 @@ pub fn rerate(ctx: &NodeContext<'_>, cdr: &Cdr, version: ClusterTime) -> Option<
 /// to apply at the time `version`.
 fn is_version_dropped(ctx: &NodeContext<'_>, charged: &Charge, version: ClusterTime) -> bool {
     let deck = ctx.view.find::<RateDeck>(TenantId::PROVIDER, &charged.deck);
-    let names =
-        deck.into_iter().flat_map(|deck| deck.markup.iter().map(|markup| &markup.on).chain([&deck.name]));
-    let times = || names.clone().flat_map(|name| ctx.view.rate_tables(name)).map(|table| table.since);
+    let layers = deck.map(|deck| deck.layers(ctx.view)).unwrap_or_default();
+    let times = || layers.iter().flat_map(|layer| ctx.view.rate_tables(&layer.name)).map(|table| table.since);
     charged.since > ClusterTime(0)
         && !times().any(|since| (charged.since..=version).contains(&since))
         && times().any(|since| since > version && since <= ctx.now.cluster)
@@ -404,23 +403,15 @@ fn price_at(
     PricedAt { begins, version }: PricedAt,
 ) -> Result<Option<Price>, Cause> {
     let Some(config) = ctx.view.find::<RateDeck>(TenantId::PROVIDER, deck) else { return Ok(None) };
-    let own = effective_rate(ctx, config, call, version)?;
-    let sold = match &config.markup {
-        Some(markup) => marked_up(ctx, markup, call, version)?,
-        None => None,
-    };
-    // With prefixes of equal length, the deck's own rate wins over the marked-up one.
-    let both = [sold, own.map(|(rate, since)| (rate, since, config))].into_iter().flatten();
-    let Some((mut rate, since, rated_by)) = both.max_by_key(|(rate, ..)| rate.prefix.len()) else {
+    let layers = config.layers(ctx.view);
+    let Some((mut rate, since, rated_by)) = layered_rate(ctx, &layers, call, version)? else {
         return Ok(None);
     };
     let hours = rated_by.peak.as_ref().zip(rate.off_peak);
     let price_changes =
         hours.map(|(peak, off_peak)| apply_peak_hours(begins, tenant, peak, &mut rate, off_peak));
     let currency = config.currency.clone();
-    let base =
-        config.markup.as_ref().and_then(|markup| ctx.view.find::<RateDeck>(TenantId::PROVIDER, &markup.on));
-    let decks = base.into_iter().chain([config]).filter(|_| rate.class.is_none());
+    let decks = layers.into_iter().filter(|_| rate.class.is_none());
     let classed = decks.filter_map(|deck| Version::of(ctx, deck, version).ok()?.classed_rate(call.to));
     let inherits_from = classed.max_by_key(|rate| rate.prefix.len());
     Ok(Some(Price {
@@ -433,15 +424,21 @@ fn price_at(
     }))
 }
 
-/// The base deck's rate plus the markup. Also returns the base deck, whose peak hours apply.
-fn marked_up<'a>(
-    ctx: &NodeContext<'a>,
-    markup: &Markup,
+/// The rate of the last of a deck's layers. Also returns the layer that it comes from, whose peak hours apply.
+fn layered_rate<'a>(
+    ctx: &NodeContext<'_>,
+    layers: &[&'a RateDeck],
     call: RatedCall<'_>,
     version: ClusterTime,
 ) -> Result<Option<(Rate, ClusterTime, &'a RateDeck)>, Cause> {
-    let Some(on) = ctx.view.find::<RateDeck>(TenantId::PROVIDER, &markup.on) else { return Ok(None) };
-    Ok(effective_rate(ctx, on, call, version)?.map(|(rate, since)| (markup.applied(rate), since, on)))
+    let mut best: Option<(Rate, ClusterTime, &'a RateDeck)> = None;
+    for &layer in layers {
+        let marked_up = best.map(|(rate, since, from)| (layer.marked_up(rate), since, from));
+        let own = effective_rate(ctx, layer, call, version)?.map(|(rate, since)| (rate, since, layer));
+        // With prefixes of equal length, the layer's own rate wins over the marked-up one.
+        best = marked_up.into_iter().chain(own).max_by_key(|(rate, ..)| rate.prefix.len());
+    }
+    Ok(best)
 }
 
 /// The rate of the deck's version at a time, and when that version took effect.

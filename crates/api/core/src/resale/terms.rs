@@ -118,9 +118,7 @@ impl Customer<'_> {
     fn check_time_zone(&self, wanted: &Tenant) -> Result<(), Problem> {
         let own =
             self.seller.account.as_deref().into_iter().flat_map(decks).filter_map(|name| self.deck(name));
-        let mut with_bases =
-            own.flat_map(|deck| [Some(deck), deck.markup.as_ref().and_then(|on| self.deck(&on.on))]);
-        let has_peak = with_bases.any(|deck| deck.is_some_and(|deck| deck.peak.is_some()));
+        let has_peak = own.flat_map(|deck| deck.layers(self.view)).any(|layer| layer.peak.is_some());
         if has_peak
             && wanted.timezone != self.seller.timezone
             && self.changes(wanted, |tenant| &tenant.timezone)

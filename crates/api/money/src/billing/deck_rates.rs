@@ -21,7 +21,8 @@ use tandem_api_core::views::RateListView;
 use tandem_api_core::workers::{self, blocking};
 use tandem_billing::csv;
 use tandem_state::billing::rates::Rates;
-use tandem_state::config::{Markup, Rate};
+use tandem_state::bounds::MARKUPS_MAX;
+use tandem_state::config::{Rate, RateDeck};
 use tandem_state::{ClusterTime, FileHash, State};
 use tokio::sync::Mutex;
 use utoipa::IntoParams;
@@ -57,8 +58,8 @@ pub(crate) struct RateFilter {
 
 /// The imported versions that were read last, newest first, so that each page does not decode its file again.
 static RECENT: Mutex<Vec<(FileHash, Arc<Rates>)>> = Mutex::const_new(Vec::new());
-/// A deck and the base of its markup.
-const RECENT_MAX: usize = 2;
+/// A deck and the bases of its markup.
+const RECENT_MAX: usize = MARKUPS_MAX + 1;
 /// The prefixes in one part of a CSV file.
 const PART_PREFIXES: usize = 5_000;
 
@@ -179,17 +180,18 @@ fn line(rate: &Rate, currency: &str) -> String {
 
 /// The rates of a deck at one time.
 struct Prices {
-    own: Arc<Rates>,
-    base: Option<(Markup, Arc<Rates>)>,
+    /// Each is the base of the next. The deck itself is the last.
+    layers: Vec<(RateDeck, Arc<Rates>)>,
 }
 
 impl Prices {
     async fn load(api: &Api, view: &State, deck: &str, at: ClusterTime) -> Result<Prices, Problem> {
-        let base = match &find_deck(view, deck)?.markup {
-            Some(markup) => Some((markup.clone(), rates_at(api, view, &markup.on, at).await?)),
-            None => None,
-        };
-        Ok(Prices { own: rates_at(api, view, deck, at).await?, base })
+        let mut layers = Vec::new();
+        for layer in find_deck(view, deck)?.layers(view) {
+            let rates = rates_at(api, view, &layer.name, at).await?;
+            layers.push((layer.clone(), rates));
+        }
+        Ok(Prices { layers })
     }
 
     fn select(&self, filter: &RateFilter, page: &PageQuery) -> Result<RateListView, Problem> {
@@ -222,10 +224,12 @@ impl Prices {
     }
 
     fn count(&self, start: &str) -> usize {
-        match &self.base {
-            Some((_, base)) => base.count_under(start) + self.own.count_missing_from(base, start),
-            None => self.own.count_under(start),
+        let (mut bases, mut count) = (Vec::<&Rates>::new(), 0);
+        for (_, rates) in &self.layers {
+            count += rates.count_missing_from(&bases, start);
+            bases.push(rates);
         }
+        count
     }
 
     /// The next `limit` prefixes with their rates. More can follow them, with gaps.
@@ -233,25 +237,23 @@ impl Prices {
         self.merged(|rates| rates.page_under(start, after, limit))
     }
 
-    /// Some rates of both decks, by prefix. The deck's own rate replaces the marked-up ones whose calls it prices.
+    /// Some rates of all layers, by prefix. A layer's own rate replaces the marked-up ones whose calls it prices.
     fn merged(&self, select: impl Fn(&Rates) -> Vec<Rate>) -> Vec<(String, Vec<Rate>)> {
-        let mut all: BTreeMap<String, Vec<Rate>> = BTreeMap::new();
-        for rate in select(&self.own) {
-            all.entry(rate.prefix.clone()).or_default().push(rate);
-        }
-        let marked_up = self
-            .base
-            .iter()
-            .flat_map(|(markup, base)| select(base).into_iter().map(move |rate| markup.applied(rate)));
         let replaces = |own: &Rate, rate: &Rate| {
             own.jurisdiction.is_none_or(|own| Some(own) == rate.jurisdiction)
                 && (own.origins.is_empty() || own.origins == rate.origins)
         };
-        let is_kept =
-            |rate: &Rate| !all.get(&rate.prefix).into_iter().flatten().any(|own| replaces(own, rate));
-        let kept: Vec<Rate> = marked_up.filter(is_kept).collect();
-        for rate in kept {
-            all.entry(rate.prefix.clone()).or_default().push(rate);
+        let mut all: BTreeMap<String, Vec<Rate>> = BTreeMap::new();
+        for (layer, rates) in &self.layers {
+            let base = std::mem::take(&mut all);
+            for rate in select(rates) {
+                all.entry(rate.prefix.clone()).or_default().push(rate);
+            }
+            for (prefix, mut inherited) in base {
+                let own = all.entry(prefix).or_default();
+                inherited.retain(|rate| !own.iter().any(|own| replaces(own, rate)));
+                own.extend(inherited.into_iter().map(|rate| layer.marked_up(rate)));
+            }
         }
         all.into_iter().collect()
     }

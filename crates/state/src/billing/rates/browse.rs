@@ -12,9 +12,12 @@ impl Rates {
         self.runs_under(start).map(|run| self.count_prefixes(run)).sum()
     }
 
-    /// The number of prefixes that begin with `start`, and that `other` does not have.
-    pub fn count_missing_from(&self, other: &Rates, start: &str) -> usize {
-        let is_missing = |row: &&Row| other.rows_of(row.key).next().is_none();
+    /// The number of prefixes that begin with `start`, and that none of the `others` has.
+    pub fn count_missing_from(&self, others: &[&Rates], start: &str) -> usize {
+        if others.is_empty() {
+            return self.count_under(start);
+        }
+        let is_missing = |row: &&Row| others.iter().all(|other| other.rows_of(row.key).next().is_none());
         self.runs_under(start).flat_map(by_prefix).filter_map(<[Row]>::first).filter(is_missing).count()
     }
 
@@ -59,6 +62,6 @@ mod tests {
         assert_eq!(prefixes(deck.page_under("+", "+4420", 3)), ["+447", "+45", "+999999999999999"]);
         assert_eq!(prefixes(deck.page_under("+44", "+44", 9)), ["+4420", "+447"]);
         assert_eq!(["+", "+4", "+44", "+3", "UK"].map(|start| deck.count_under(start)), [6, 4, 3, 0, 0]);
-        assert_eq!(deck.count_missing_from(&rates(&["+44", "+33"]), "+4"), 3);
+        assert_eq!(deck.count_missing_from(&[&rates(&["+44", "+33"]), &rates(&["+45"])], "+4"), 2);
     }
 }

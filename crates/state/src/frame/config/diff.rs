@@ -13,6 +13,7 @@ use super::apply_file::*;
 use super::packed::PackedChange;
 use super::submitted::SubmittedFields;
 use super::*;
+use crate::bounds::MARKUPS_MAX;
 use crate::calls::Call;
 use crate::ids::TenantId;
 use crate::tables::State;
@@ -146,7 +147,35 @@ struct PlanOwner<'a> {
 }
 
 impl Planner<'_> {
-    fn into_plan(self) -> ConfigDiff<PackedChange> {
+    /// Puts each rate deck after the base of its markup, and removes it before that base.
+    fn order_decks(&mut self) {
+        let state = self.state;
+        let link = |change: &PackedChange| {
+            let deck = match change.unpack()? {
+                ConfigChange::Put { resource, .. } => resource.erased().downcast::<RateDeck>()?.clone(),
+                ConfigChange::Remove { key, .. } => state.find::<RateDeck>(TenantId::PROVIDER, &key)?.clone(),
+            };
+            Some((deck.name, deck.markup?.on))
+        };
+        let stages = [
+            (Stage::PutForTenants(Kind::RateDeck), 1),
+            (Stage::RemoveForTenants(Reverse(Kind::RateDeck)), -1),
+        ];
+        for (stage, sign) in stages {
+            let Some(steps) = self.steps.get_mut(&stage) else { continue };
+            let bases: BTreeMap<String, String> =
+                steps.iter().filter_map(|(change, _)| link(change)).collect();
+            steps.sort_by_cached_key(|(change, _)| {
+                let chain = std::iter::successors(link(change).map(|(_, base)| base), |deck| {
+                    bases.get(deck).cloned()
+                });
+                chain.take(MARKUPS_MAX).map(|_| sign).sum::<i32>()
+            });
+        }
+    }
+
+    fn into_plan(mut self) -> ConfigDiff<PackedChange> {
+        self.order_decks();
         let (changes, mut lines): (_, Vec<String>) = self.steps.into_values().flatten().unzip();
         lines.sort_by_key(|line| !line.starts_with('-'));
         ConfigDiff { changes, lines, busy: self.busy }

@@ -11,7 +11,7 @@ use crate::billing::money::Money;
 use crate::billing::{Billing, ChargeKind, Corrected, EntryKind, NewEntry, RefundRoom, WHOLE_TENANT};
 use crate::bounds::{RATES_MAX, excerpt, invalid};
 use crate::commerce::Commerce;
-use crate::config::{Common, Rate, RateDeck, ValidationError, check_e164};
+use crate::config::{Common, RateDeck, ValidationError, check_e164};
 use crate::ids::TenantId;
 use crate::messaging::chat::MessageId;
 use crate::outcome::Refusal;
@@ -63,12 +63,7 @@ impl Common {
     /// A deck's price for one part. As for calls, its own rate beats a marked-up one with an equally long prefix.
     pub fn sms_price(&self, deck: &str, number: &str) -> Option<Money> {
         let deck = self.find::<RateDeck>(TenantId::PROVIDER, deck)?;
-        let marked_up = deck.markup.as_ref().and_then(|markup| {
-            let (length, per_minute) = best_rate(self.find(TenantId::PROVIDER, &markup.on)?, number)?;
-            Some((length, markup.applied(Rate { per_minute, ..Rate::default() }).per_minute))
-        });
-        let both = marked_up.into_iter().chain(best_rate(deck, number));
-        both.max_by_key(|(length, _)| *length).map(|(_, price)| price)
+        deck.layered_price(self, |layer| best_rate(layer, number))
     }
 }
 

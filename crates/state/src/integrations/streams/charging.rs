@@ -12,7 +12,7 @@ use crate::billing::reservation::RESERVATION_S;
 use crate::billing::{Charge, ResellerCharge};
 use crate::bounds::truncate_party;
 use crate::calls::{Attempt, AttemptEnd, Call, Cause, Cdr, Party};
-use crate::config::{Common, Rate, RateDeck};
+use crate::config::{Common, RateDeck};
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::class::NumberClass;
 use crate::outcome::Refusal;
@@ -73,12 +73,8 @@ impl Common {
     pub fn stream_rate(&self, payer: TenantId) -> Charge {
         let deck = |name: &str| self.find::<RateDeck>(TenantId::PROVIDER, name);
         let own = self.tenant(payer).and_then(|config| deck(&config.account.as_ref()?.rate_deck));
-        let marked_up = |own: &RateDeck| {
-            let markup = own.markup.as_ref()?;
-            let base = Rate { per_minute: deck(&markup.on)?.stream_per_minute?, ..Rate::default() };
-            Some(markup.applied(base).per_minute)
-        };
-        let per_minute = own.and_then(|own| own.stream_per_minute.or_else(|| marked_up(own)));
+        let per_minute =
+            own.and_then(|own| own.layered_price(self, |layer| Some((0, layer.stream_per_minute?))));
         Charge {
             deck: own.map(|own| own.name.clone()).unwrap_or_default(),
             prefix: String::new(),

@@ -247,6 +247,33 @@ fn a_price_is_the_carriers_plus_markup_unless_the_deck_has_its_own_rate() {
     assert_eq!(["004989123", "004930123999", "0041123456"].map(price), ["0.025", "0.03", "1.00"]);
 }
 
+/// acme's price per minute of a dialled number, if it pays by the last of these decks.
+fn price_by(decks: &[&str], dialled: &str) -> String {
+    let mut state = state().at_version(tandem_state::tables::NEWEST_APPLY_VERSION);
+    let decks = Vec::from_iter(decks.iter().map(|text| serde_json::from_str::<RateDeck>(text).unwrap()));
+    let account = format!(r#"{{"balance": "5.00", "rate_deck": "{}"}}"#, decks.last().unwrap().name);
+    let account = Some(serde_json::from_str(&account).unwrap());
+    let acme = Tenant { currency: "USD".into(), account, ..state.tenant(TenantId(1)).unwrap().clone() };
+    let changes =
+        decks.into_iter().map(|deck| ConfigChange::put("", deck)).chain([ConfigChange::tenant(acme)]);
+    fixture::apply(&mut state, 2_000, Command::Configure { changes: changes.collect() });
+    let line = route_dialled(&state, dialled).unwrap().targets[0].trunk_line.clone().unwrap();
+    line.charge.as_ref().unwrap().tariff.per_minute.to_string()
+}
+
+#[test]
+fn a_special_price_builds_on_a_deck_that_has_a_markup_itself() {
+    let decks = [
+        r#"{"name": "carrier", "currency": "USD", "rates": [{"prefix": "+49", "per_minute": "0.02"}]}"#,
+        r#"{"name": "retail", "currency": "USD", "markup": {"on": "carrier", "percent": "25"},
+            "rates": [{"prefix": "+41", "per_minute": "1"}]}"#,
+        r#"{"name": "special", "currency": "USD", "markup": {"on": "retail", "percent": "10"},
+            "rates": [{"prefix": "+4930", "per_minute": "0.021"}]}"#,
+    ];
+    let prices = ["004989123", "0041123456", "004930123999"].map(|dialled| price_by(&decks, dialled));
+    assert_eq!(prices, ["0.0275", "1.10", "0.021"]);
+}
+
 #[test]
 fn a_bundle_knows_mobile_numbers_from_the_numbering_plan_unless_the_rate_states_a_class() {
     let mut state = state();
