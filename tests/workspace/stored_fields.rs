@@ -54,6 +54,8 @@ const TIMES: [(&str, &[&str]); 2] = [
     (
         "it stays, as a record of the past or a date of the calendar",
         &[
+            "CallPriceChange.from",
+            "CallPriceNotice.from",
             "Collection.created",
             "Erasure.imported_until",
             "PhoneVerdict.at",

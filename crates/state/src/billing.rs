@@ -76,9 +76,9 @@ pub(crate) use charge::nearest_second;
 pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
 pub use claims::{Claims, Creditor, CreditorBalance, UnpaidSince};
 pub use contract::{
-    AgreedPrice, BundleBalance, BundleUnit, BundleUse, Charged, Contracts, DatedPrice, Destination, Discount,
-    MinimumTerm, MinuteBundle, Notice, NoticeGiver, PriceNotice, Returned, Settlement, TermKind, TermLine,
-    TerminationQuote,
+    AgreedPrice, BundleBalance, BundleUnit, BundleUse, CallPriceNotice, Charged, Contracts, DatedPrice,
+    Destination, Discount, MinimumTerm, MinuteBundle, Notice, NoticeGiver, PriceNotice, Repricing, Returned,
+    Settlement, TermKind, TermLine, TerminationQuote,
 };
 pub use dating::DatedLink;
 pub use day::{Day, LocalDay, LocalDays};

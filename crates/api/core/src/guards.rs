@@ -12,6 +12,7 @@ pub(crate) mod restored_copy;
 pub mod speech;
 pub mod users;
 
+use tandem_state::billing::Repricing;
 use tandem_state::commerce::{NumberState, recipients};
 use tandem_state::config::{AnyResource, ConfigChange, Device, Extension, Handset, Kind, Tenant, UserRole};
 use tandem_state::{Message, TenantId, message};
@@ -88,9 +89,23 @@ fn check_stock(session: &Session, tenant: TenantId, mac: &str) -> Result<(), Pro
 /// The consequences of changes that their author could overlook.
 pub fn warnings<'a>(session: &Session, changes: impl Iterator<Item = &'a ConfigChange>) -> Vec<Message> {
     changes
-        .flat_map(|change| [warning(session, change), display_warning(session, change)])
+        .flat_map(|change| {
+            [warning(session, change), display_warning(session, change), price_warning(session, change)]
+        })
         .flatten()
         .collect()
+}
+
+/// A plan or a rate deck has the prices of many customers.
+fn price_warning(session: &Session, change: &ConfigChange) -> Option<Message> {
+    let (Repricing { customers, notified, from }, (_, kind, key)) =
+        (Repricing::of(&session.view, change)?, change.subject());
+    let why = message!(
+        customers_repriced(count = customers, day = from, notified),
+        "customers who pay other prices from {day}: {count}; those who get a notice by e-mail after their next \
+         midnight: {notified}"
+    );
+    Some(why.about(kind.noun(), "", key))
 }
 
 /// A display link belongs to its screen, and outlasts the users who could see its secret.

@@ -156,6 +156,34 @@ async fn a_reseller_builds_a_special_price_on_its_own_markup() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_price_rise_names_its_customers_and_shows_in_their_subscriptions() {
+    let shop = Shop::open().await;
+    let patch = async |path: &str, body: Value| shop.node.send("PATCH", path, &shop.operator, body).await;
+    assert_eq!(shop.order(&shop.acme, "acme", json!([{"plan": "team"}])).await.status, 201);
+    let plan = patch("/v1/plans/team", json!({"monthly": "22.00"})).await;
+    let warning = plan.header("x-tandem-warning").unwrap();
+    assert!(warning.starts_with("plan team: customers who pay") && warning.contains("-01: 1;"), "{warning}");
+
+    let changes = |percent: &str| json!([{"from": "2100-01-01T00:00:00Z", "percent": percent}]);
+    let rates = json!([{"prefix": "+44", "per_minute": "0.02"}]);
+    patch("/v1/rate-decks/retail", json!({"price_changes": changes("-100")}))
+        .await
+        .assert_problem(422, "-99");
+    let deck = patch("/v1/rate-decks/retail", json!({"rates": rates, "price_changes": changes("5")})).await;
+    assert!(deck.header("x-tandem-warning").unwrap().contains("from 2100-01-01: 3;"), "{}", deck.text);
+    for (query, price) in [("", "0.02"), ("?at=2100-01-01T00:00:00Z", "0.021")] {
+        let rates = shop.node.get(&format!("/v1/rate-decks/retail/rates{query}")).await;
+        assert_eq!(rates.column("per_minute"), [price]);
+    }
+
+    let own = shop.get(&shop.acme, "acme/subscriptions").await.body;
+    assert_eq!(own["coming_prices"][0]["monthly"], "22.00");
+    let rise = json!({"from": "2100-01-01T00:00:00.000Z", "percent": "5.00", "partial": false});
+    assert_eq!(own["coming_call_prices"], json!([rise]));
+    shop.node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_reseller_imports_a_few_future_rate_sheets_into_its_own_deck_only() {
     let (shop, rival) = with_two_resellers().await;
     let import = async |token: &str, deck: &str, year: u32| {

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use tandem_billing::texts::Locale;
+use tandem_state::billing::Day;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::recipients;
 use tandem_state::config::Tenant;
@@ -66,9 +67,7 @@ impl<'a> Reader<'a> {
 
     /// The address for invoices unless probation bars it, or else that of the first tenant admin.
     pub(super) fn address(&self) -> Option<&'a str> {
-        let invoices = self.tenant.account.as_ref().and_then(|account| account.invoices.as_ref());
-        let billing = invoices.map(|settings| settings.email.as_str()).filter(|email| !email.is_empty());
-        recipients::or_admin(self.view, self.id, billing)
+        recipients::of_notices(self.view, self.id)
     }
 
     /// A paragraph with a link to one of the tenant's console pages.
@@ -86,6 +85,15 @@ impl<'a> Reader<'a> {
         self.t.money(currency, &amount.in_currency(currency))
     }
 
+    /// The tenant's day at a time.
+    pub(super) fn day_of(&self, time: ClusterTime) -> Day {
+        Day::in_zone(time, &self.zone())
+    }
+
+    fn zone(&self) -> TimeZone {
+        TimeZone::get(&self.tenant.timezone).unwrap_or(TimeZone::UTC)
+    }
+
     pub(super) fn date(&self, time: ClusterTime) -> String {
         self.format(time, self.t.tr("%-d %B %Y"))
     }
@@ -95,9 +103,8 @@ impl<'a> Reader<'a> {
     }
 
     fn format(&self, time: ClusterTime, format: &str) -> String {
-        let zone = TimeZone::get(&self.tenant.timezone).unwrap_or(TimeZone::UTC);
         let instant = i64::try_from(time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-        instant.unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(zone).strftime(format).to_string()
+        instant.unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(self.zone()).strftime(format).to_string()
     }
 }
 

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use tandem_encoding::Record;
 
 macro_rules! number_id {
@@ -223,6 +223,19 @@ impl ClusterTime {
         let milliseconds = i64::try_from(self.0).unwrap_or(i64::MAX);
         let stamp = jiff::Timestamp::from_millisecond(milliseconds).unwrap_or(jiff::Timestamp::MAX);
         format!("{stamp:.3}")
+    }
+
+    /// For `serialize_with`.
+    pub(crate) fn write_rfc3339<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&self.rfc3339())
+    }
+
+    /// For `deserialize_with`.
+    pub(crate) fn read_rfc3339<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ClusterTime, D::Error> {
+        let stamp = String::deserialize(deserializer)?.parse::<jiff::Timestamp>().ok();
+        stamp.and_then(|stamp| u64::try_from(stamp.as_millisecond()).ok()).map(ClusterTime).ok_or_else(|| {
+            serde::de::Error::custom("expected an RFC 3339 time, such as 2026-12-25T07:00:00+01:00")
+        })
     }
 
     /// Milliseconds from `earlier` to this time, or 0 if `earlier` is later.

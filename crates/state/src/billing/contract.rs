@@ -7,6 +7,7 @@ mod credits;
 mod discount;
 mod notice;
 mod prepaid;
+mod price_notice;
 mod prices;
 
 use jiff::ToSpan;
@@ -21,7 +22,8 @@ pub use self::credits::Returned;
 pub use self::discount::Discount;
 pub use self::notice::{Notice, NoticeGiver};
 pub use self::prepaid::{Settlement, TermKind, TermLine};
-pub use self::prices::{AgreedPrice, DatedPrice, PriceNotice};
+pub use self::price_notice::{CallPriceNotice, PriceNotice, Repricing};
+pub use self::prices::{AgreedPrice, DatedPrice};
 use super::{Account, Day, FeeItem, FeeKind};
 use crate::bounds::DAY_MS;
 use crate::config::{Common, Plan, Product, ValidationError};
@@ -50,6 +52,9 @@ pub struct Contracts {
     /// A port order has kept the service running after the notice's last day.
     #[n(7)]
     is_extended: bool,
+    /// Like `announced`, for calls.
+    #[n(400, since = 7)]
+    announced_calls: Vec<CallPriceNotice>,
 }
 
 /// When a monthly fee is charged: `in_arrears` at the end of its month, or `in_advance` at the start of its period.

@@ -80,6 +80,8 @@ crate::before_version! { 7:
     pub(super) fn credits_no_negative_month;
     /// The base of a markup cannot have a markup.
     pub(super) fn allows_one_markup;
+    /// No tenant is notified of coming prices.
+    pub(super) fn omits_price_notices;
 }
 
 /// Before 6, an account cannot open with more debt than its credit limit, as an exported one may have.

@@ -1,4 +1,5 @@
-//! Prices that follow from another rate deck's. A base deck can have a markup too, so decks form a chain.
+//! Percentages on the prices of a rate deck: a markup on another deck, and changes from a date. A base deck can have a
+//! markup too, so decks form a chain.
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::reason;
@@ -9,10 +10,11 @@ use super::legacy;
 use super::money::Money;
 use crate::bounds::MARKUPS_MAX;
 use crate::config::{Common, Kind, Rate, RateDeck, Reference, ValidationError};
-use crate::ids::TenantId;
+use crate::ids::{ClusterTime, TenantId};
 
 /// 100 percent, in the millionths of [`Money`].
 const HUNDRED: i128 = 100_000_000;
+const PRICE_CHANGES_MAX: usize = 64;
 
 /// Derives prices from another rate deck, such as a carrier's, by adding a percentage.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -27,6 +29,39 @@ pub struct Markup {
     #[n(2)]
     #[schema(value_type = String)]
     pub percent: Money,
+}
+
+/// A change of all of a rate deck's call prices from a time on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CallPriceChange {
+    /// Start. Calls that start at or after this time (RFC 3339) have the new prices. Example:
+    /// `"2028-04-01T00:00:00+01:00"`.
+    #[n(1)]
+    #[calendar_date]
+    #[serde(serialize_with = "ClusterTime::write_rfc3339", deserialize_with = "ClusterTime::read_rfc3339")]
+    #[schema(value_type = String, format = DateTime)]
+    pub from: ClusterTime,
+    /// Percentage. It is added to each price, from -99 to 1000. Results are rounded up to 0.000001. Example: `"5"`.
+    #[n(2)]
+    #[schema(value_type = String)]
+    pub percent: Money,
+}
+
+impl CallPriceChange {
+    pub(super) fn check(all: &[CallPriceChange]) -> Result<(), ValidationError> {
+        let allowed = Money(-99_000_000)..=Money(1_000_000_000);
+        let why = if all.len() > PRICE_CHANGES_MAX {
+            reason!(BadList as at_most(most = PRICE_CHANGES_MAX), "are more than {most}")
+        } else if !all.is_sorted_by(|one, next| one.from < next.from) {
+            reason!(OutOfRange, "must be in the order of their times, each with another")
+        } else if all.iter().any(|one| one.percent.is_zero() || !allowed.contains(&one.percent)) {
+            reason!(OutOfRange, "each need a percentage of -99 to 1000, other than 0")
+        } else {
+            return Ok(());
+        };
+        Err(ValidationError::new("price_changes", why))
+    }
 }
 
 /// Adds a percentage to a price, and rounds up.
@@ -103,6 +138,12 @@ impl RateDeck {
         }
     }
 
+    /// One of this deck's own or marked-up rates, with the price changes that have begun by `at`.
+    pub fn repriced(&self, rate: Rate, at: ClusterTime) -> Rate {
+        let begun = self.price_changes.iter().flatten().filter(|change| change.from <= at);
+        begun.fold(rate, |rate, change| raised_rate(rate, change.percent))
+    }
+
     /// A price of SMS or streams. `own` gives a layer's own price with the length of its prefix. As for calls, that
     /// beats a marked-up price whose prefix is no longer.
     pub(crate) fn layered_price(
@@ -156,6 +197,34 @@ mod tests {
             serde_json::from_str(r#"{"prefix":"+49","per_minute":"0.000001","connect":"0.08"}"#).unwrap();
         let rate = deck.marked_up(rate);
         assert_eq!((rate.per_minute, rate.connect, rate.minimum), (Money(2), Money(90_000), Money(0)));
+    }
+
+    fn changing(changes: Value) -> Value {
+        json!({"name": "a", "currency": "GBP", "price_changes": changes})
+    }
+
+    #[test]
+    fn each_price_change_builds_on_the_one_before_from_its_time_on() {
+        let changes = json!([{"from": "1970-01-01T00:00:01Z", "percent": "10"},
+            {"from": "1970-01-01T01:00:02+01:00", "percent": "-50"}]);
+        let deck: RateDeck = serde_json::from_value(changing(changes)).unwrap();
+        let rate = Rate { per_minute: Money(1_000), ..Rate::default() };
+        let prices = [999, 1_000, 2_000].map(|ms| deck.repriced(rate.clone(), ClusterTime(ms)).per_minute);
+        assert_eq!(prices, [Money(1_000), Money(1_100), Money(550)]);
+    }
+
+    #[test]
+    fn wrong_price_changes_are_refused() {
+        let change =
+            |day: u8, percent: &str| json!({"from": format!("2028-01-0{day}T00:00:00Z"), "percent": percent});
+        for (changes, why) in [
+            (json!([change(2, "5"), change(1, "5")]), "in the order"),
+            (json!([change(1, "-100")]), "-99 to 1000"),
+            (json!([change(1, "0")]), "other than 0"),
+        ] {
+            let refusal = apply(&mut two_decks(7), json!([changing(changes)]), false).unwrap();
+            assert!(refusal.contains(why), "{refusal}");
+        }
     }
 
     #[test]

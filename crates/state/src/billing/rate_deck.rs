@@ -7,7 +7,7 @@ use tandem_callflow::step::Schedule;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::billing::markup::Markup;
+use crate::billing::markup::{CallPriceChange, Markup};
 use crate::billing::money::Money;
 use crate::billing::origin::CallOrigin;
 use crate::billing::rate::Rate;
@@ -45,6 +45,14 @@ pub struct RateDeck {
     #[n(6, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub markup: Option<Markup>,
+    /// Price changes. Up to 64. From its time on, each changes all call prices of this deck and of the decks that are
+    /// built on it by a percentage. SMS and streams keep their prices. Tandem mails a notice to the tenants. If omitted,
+    /// an existing deck keeps its list, and `[]` removes it. Example:
+    /// `[{"from":"2028-04-01T00:00:00+01:00","percent":"5"}]`.
+    #[n(400, since = 7)]
+    #[field(kept)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub price_changes: Option<Vec<CallPriceChange>>,
     /// Import mapping. How to read this deck's rate sheets, for imports that give no mapping: up to 64 pairs of a field
     /// and a column. If omitted, an existing deck keeps its mapping; an empty list removes it. Example:
     /// `["per_minute=Rate USD"]`.
@@ -143,6 +151,7 @@ impl Resource for RateDeck {
                 reason!(OutOfRange, "has no percentage of 0 to 1000"),
             ));
         }
+        CallPriceChange::check(self.price_changes.as_deref().unwrap_or_default())?;
         check_import_map(self.import_map.as_deref().unwrap_or_default())?;
         if self.stream_per_minute.is_some_and(|price| price < Money(0)) {
             return Err(ValidationError::new(

@@ -5,7 +5,7 @@
 use super::{Allowance, legacy};
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
-use crate::config::{AnyResource, ConfigChange, Resource, User, UserRole};
+use crate::config::{AnyResource, ConfigChange, MailRelay, Resource, User, UserRole};
 use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::tables::State;
@@ -36,6 +36,22 @@ pub fn or_admin<'a>(state: &'a State, tenant: TenantId, wanted: Option<&'a str>)
     let is_admin = |user: &&User| user.role == UserRole::TenantAdmin && !user.unconfirmed;
     let admin = || state.all_of::<User>(tenant).find(is_admin).map(|user| user.email.as_str());
     wanted.filter(|to| is_allowed(state, tenant, to)).or_else(admin)
+}
+
+/// The address for a tenant's notices: that of its invoices unless probation bars it, or else its first admin's.
+pub fn of_notices(state: &State, tenant: TenantId) -> Option<&str> {
+    let invoices = state.tenant(tenant)?.account.as_ref().and_then(|account| account.invoices.as_ref());
+    or_admin(
+        state,
+        tenant,
+        invoices.map(|settings| settings.email.as_str()).filter(|email| !email.is_empty()),
+    )
+}
+
+/// Like [`of_notices`], but `None` if no notice would be queued: there is no relay, or the tenant is staged.
+pub fn mailed_at(state: &State, tenant: TenantId) -> Option<&str> {
+    state.all_of::<MailRelay>(TenantId::PROVIDER).next()?;
+    of_notices(state, tenant).filter(|_| !state.is_staged(tenant))
 }
 
 /// Counts a change that queues the e-mail of a voicemail message or a fax. Returns true, and emits `limit.hit`, if the

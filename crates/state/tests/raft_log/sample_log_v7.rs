@@ -111,7 +111,9 @@ fn contracts() -> Vec<Proposal> {
     use tandem_state::billing::{Day, Notice, NoticeGiver};
     use tandem_state::commerce::{Action, TenantAction};
     use tandem_state::config::{ConfigChange, Plan, RateDeck, TaxRule, Tenant};
-    let deck: RateDeck = from_value(json!({"name": "terms", "currency": "GBP"})).unwrap();
+    let deck: RateDeck = from_value(json!({"name": "terms", "currency": "GBP",
+        "price_changes": [{"from": "1970-03-01T00:00:00Z", "percent": "5"}]}))
+    .unwrap();
     let plan: Plan =
         from_value(json!({"name": "quarter", "currency": "GBP", "monthly": "20", "charged": "in_advance",
         "period_months": 3, "prices": [{"from": "1970-03-01", "monthly": "22"}], "minimum_months": 12,

@@ -436,7 +436,8 @@ fn layered_rate<'a>(
         let marked_up = best.map(|(rate, since, from)| (layer.marked_up(rate), since, from));
         let own = effective_rate(ctx, layer, call, version)?.map(|(rate, since)| (rate, since, layer));
         // With prefixes of equal length, the layer's own rate wins over the marked-up one.
-        best = marked_up.into_iter().chain(own).max_by_key(|(rate, ..)| rate.prefix.len());
+        let longest = marked_up.into_iter().chain(own).max_by_key(|(rate, ..)| rate.prefix.len());
+        best = longest.map(|(rate, since, from)| (layer.repriced(rate, version), since, from));
     }
     Ok(best)
 }

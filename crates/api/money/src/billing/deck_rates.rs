@@ -66,7 +66,8 @@ const PART_PREFIXES: usize = 5_000;
 /// List a rate deck's rates
 ///
 /// Returns the rates in the order of their prefixes: those of the imported version that is in effect, or else the
-/// deck's own. A deck with a markup also has the marked-up rates of its base deck.
+/// deck's own. A deck with a markup also has the marked-up rates of its base deck. The price changes that have begun
+/// are included.
 #[utoipa::path(get, path = "/v1/rate-decks/{key}/rates", tag = "rate_decks",
     params(("key" = String, Path), RateFilter, PageQuery, ReadConsistency),
     responses((status = 200, body = RateListView)))]
@@ -182,6 +183,7 @@ fn line(rate: &Rate, currency: &str) -> String {
 struct Prices {
     /// Each is the base of the next. The deck itself is the last.
     layers: Vec<(RateDeck, Arc<Rates>)>,
+    at: ClusterTime,
 }
 
 impl Prices {
@@ -191,7 +193,7 @@ impl Prices {
             let rates = rates_at(api, view, &layer.name, at).await?;
             layers.push((layer.clone(), rates));
         }
-        Ok(Prices { layers })
+        Ok(Prices { layers, at })
     }
 
     fn select(&self, filter: &RateFilter, page: &PageQuery) -> Result<RateListView, Problem> {
@@ -253,6 +255,9 @@ impl Prices {
                 let own = all.entry(prefix).or_default();
                 inherited.retain(|rate| !own.iter().any(|own| replaces(own, rate)));
                 own.extend(inherited.into_iter().map(|rate| layer.marked_up(rate)));
+            }
+            for rate in all.values_mut().flatten() {
+                *rate = layer.repriced(std::mem::take(rate), self.at);
             }
         }
         all.into_iter().collect()

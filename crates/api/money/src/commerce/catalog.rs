@@ -9,8 +9,8 @@ use tandem_api_core::response::JsonResponse;
 use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use tandem_api_core::session::Session;
 use tandem_api_core::views::commerce::catalog::{
-    BundleView, CatalogPlanView, CatalogProductView, CatalogView, ComingPriceView, NextPlanView,
-    SubscriptionKind, SubscriptionView, SubscriptionsView, price_text,
+    BundleView, CatalogPlanView, CatalogProductView, CatalogView, ComingCallPriceView, ComingPriceView,
+    NextPlanView, SubscriptionKind, SubscriptionView, SubscriptionsView, price_text,
 };
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{ChargeKind, FeeItem, FeeKind, Meter, MeterKey, Treatment};
@@ -141,6 +141,7 @@ fn subscriptions_of(session: &Session, tenant: &str) -> Result<SubscriptionsView
         items,
         next_plan,
         coming_prices,
+        coming_call_prices: ComingCallPriceView::all_of(state, id),
         discounts,
         minute_bundles,
     })

@@ -1,4 +1,4 @@
-//! A plan's dated prices with their notice, and the prices that are agreed with one customer.
+//! A plan's dated prices, and the prices that are agreed with one customer.
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::reason;
@@ -6,14 +6,10 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::Month;
-use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::billing::{Billing, Day};
-use crate::commerce::Topic;
 use crate::config::{Common, Kind, Plan, Reference, ValidationError};
 use crate::ids::TenantId;
-use crate::shares::Share;
-use crate::tables::State;
 
 const PRICES_MAX: usize = 64;
 
@@ -59,23 +55,6 @@ pub struct AgreedPrice {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub per_extension: Option<Money>,
-}
-
-/// A coming change of what a tenant pays for one of its plans.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct PriceNotice {
-    #[n(1)]
-    pub plan: String,
-    #[n(2)]
-    pub from: Day,
-    #[n(3)]
-    pub monthly: Money,
-    #[n(4)]
-    pub per_extension: Money,
-    #[n(5)]
-    pub former_monthly: Money,
-    #[n(6)]
-    pub former_per_extension: Money,
 }
 
 fn is_priced(prices: [Option<Money>; 2]) -> bool {
@@ -142,62 +121,10 @@ impl Plan {
 }
 
 impl Billing {
-    /// The changes of a tenant's plan prices after the running month.
-    pub fn coming_prices(&self, common: &Common, tenant: TenantId) -> Vec<PriceNotice> {
-        let running = self.month_of(common, tenant);
-        let mut notices = Vec::new();
-        for plan in common.plans_of(tenant) {
-            let mut former = common.plan_price_in(tenant, plan, running);
-            for DatedPrice { from, .. } in
-                plan.prices.iter().flatten().copied().filter(|one| one.from > running.first)
-            {
-                let (monthly, per_extension) = common.plan_price_in(tenant, plan, Month::of(from));
-                let (former_monthly, former_per_extension) =
-                    std::mem::replace(&mut former, (monthly, per_extension));
-                if former != (former_monthly, former_per_extension) {
-                    let plan = plan.name.clone();
-                    notices.push(PriceNotice {
-                        plan,
-                        from,
-                        monthly,
-                        per_extension,
-                        former_monthly,
-                        former_per_extension,
-                    });
-                }
-            }
-        }
-        notices
-    }
-
     /// The month whose prices a tenant pays now.
     pub(crate) fn month_of(&self, common: &Common, tenant: TenantId) -> Month {
         self.accounts
             .get(&tenant)
             .map_or(Month::in_utc(common.time), |account| account.calendar_month(common.time))
-    }
-}
-
-impl PriceNotice {
-    /// Mails the coming prices, if the tenant has not been told of one. A mail without room is tried the next day.
-    pub(crate) fn announce(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let State { common, outbox, commerce, billing, .. } = state;
-        let coming = billing.coming_prices(common, tenant);
-        let Some(told) = billing.accounts.get(&tenant).map(|account| &account.contracts.announced) else {
-            return;
-        };
-        if *told == coming {
-            return;
-        }
-        if coming.iter().any(|one| !told.contains(one)) {
-            let queued = outbox.used_by(tenant, Share::PendingNotices);
-            commerce.queue_mail(common, outbox, step, tenant, Topic::ComingPrices);
-            if outbox.used_by(tenant, Share::PendingNotices) == queued {
-                return;
-            }
-        }
-        if let Some(account) = billing.accounts.get_mut(&tenant) {
-            account.contracts.announced = coming;
-        }
     }
 }

@@ -24,7 +24,7 @@ pub use crate::billing::cdr_feed::{CdrFeed, CdrFormat, DatabaseUrl, SslMode};
 pub use crate::billing::exchange_rate::ExchangeRate;
 pub use crate::billing::invoice::Invoice;
 pub use crate::billing::issuer::Issuer;
-pub use crate::billing::markup::Markup;
+pub use crate::billing::markup::{CallPriceChange, Markup};
 pub use crate::billing::origin::AreaCode;
 pub use crate::billing::plan::Plan;
 pub use crate::billing::rate::Rate;

@@ -275,6 +275,18 @@ fn a_special_price_builds_on_a_deck_that_has_a_markup_itself() {
 }
 
 #[test]
+fn a_price_change_that_has_begun_reaches_the_decks_that_are_built_on_its_deck() {
+    let decks = [
+        r#"{"name": "retail", "currency": "USD", "rates": [{"prefix": "+49", "per_minute": "0.02"}],
+            "price_changes": [{"from": "1970-01-01T00:00:01Z", "percent": "5"},
+                {"from": "2100-01-01T00:00:00Z", "percent": "50"}]}"#,
+        r#"{"name": "special", "currency": "USD", "markup": {"on": "retail", "percent": "0"},
+            "rates": [{"prefix": "+4930", "per_minute": "0.01"}]}"#,
+    ];
+    assert_eq!(["004989123", "004930123999"].map(|dialled| price_by(&decks, dialled)), ["0.021", "0.01"]);
+}
+
+#[test]
 fn a_bundle_knows_mobile_numbers_from_the_numbering_plan_unless_the_rate_states_a_class() {
     let mut state = state();
     state.common.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;

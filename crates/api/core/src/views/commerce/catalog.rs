@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{Account, BundleBalance, Charged, Discount, MinuteBundle, PriceNotice};
+use tandem_state::billing::{
+    Account, BundleBalance, CallPriceNotice, Charged, Discount, MinuteBundle, PriceNotice,
+};
 use tandem_state::config::{Plan, Product, ProductKind};
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
@@ -326,6 +328,29 @@ impl ComingPriceView {
     }
 }
 
+/// A coming change of a tenant's call prices.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ComingCallPriceView {
+    /// Start. Calls that start at or after this time have the new prices.
+    #[schema(format = DateTime)]
+    pub from: String,
+    /// Percentage. It is negative if the prices fall. Example: `"5.00"`.
+    pub percent: String,
+    /// Only some prices. Other rates, such as the tenant's special ones, keep their price.
+    pub partial: bool,
+}
+
+impl ComingCallPriceView {
+    pub fn all_of(state: &State, tenant: TenantId) -> Vec<ComingCallPriceView> {
+        let view = |one: CallPriceNotice| ComingCallPriceView {
+            from: one.from.rfc3339(),
+            percent: one.percent.to_string(),
+            partial: one.is_partial,
+        };
+        CallPriceNotice::coming(state, tenant).into_iter().map(view).collect()
+    }
+}
+
 /// Everything that a tenant pays for monthly at present.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SubscriptionsView {
@@ -340,9 +365,12 @@ pub struct SubscriptionsView {
     /// Next plan. The downgrade that starts with the next month, if the tenant has ordered one.
     #[serde(default)]
     pub next_plan: Option<NextPlanView>,
-    /// Coming prices. The dated changes of the prices of the tenant's plans.
+    /// Coming prices. The changes of the prices of the tenant's plans after this month.
     #[serde(default)]
     pub coming_prices: Vec<ComingPriceView>,
+    /// Coming call prices. The dated changes of the tenant's rate decks.
+    #[serde(default)]
+    pub coming_call_prices: Vec<ComingCallPriceView>,
     /// Discounts. The percentages that the invoices take off the monthly fees.
     #[serde(default)]
     pub discounts: Vec<Discount>,

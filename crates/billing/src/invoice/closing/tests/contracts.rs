@@ -1,5 +1,6 @@
 //! Fees in advance, dated and agreed prices, discounts, and an invoice before the month's end.
 
+use tandem_state::billing::Repricing;
 use tandem_state::commerce::{Topic, Work};
 use tandem_state::config::{Extension, MailRelay};
 
@@ -43,6 +44,21 @@ impl Provider {
 
     pub(super) fn bill_months(&mut self, months: std::ops::RangeInclusive<u32>) {
         months.for_each(|month| self.bill_at(&format!("{month:02}-01T00")));
+    }
+
+    pub(super) fn add_relay(&mut self) {
+        let relay =
+            json!({"name": "mail", "server": "smtp://127.0.0.1:25", "from": "billing@provider.example"});
+        self.configure(ConfigChange::put("", of::<MailRelay>(relay)));
+    }
+
+    /// The topics of the notices that wait for a tenant, oldest first.
+    pub(super) fn notices(&self, tenant: TenantId) -> Vec<Topic> {
+        let topics = self.state.outbox.work().filter_map(|(work, _)| match work {
+            Work::Mail(_, to, topic) if *to == tenant => Some(topic.clone()),
+            _ => None,
+        });
+        topics.collect()
     }
 
     pub(super) fn invoice_now(&mut self) -> Outcome {
@@ -260,15 +276,65 @@ fn a_price_rise_is_announced_once_and_spares_an_agreed_price() {
         [(invoiced(), ["21.00", "31.00", "40.00"], 1), (agreed, ["10.50", "15.50", "15.50"], 0)]
     {
         let mut provider = customer(&rise, &account);
-        let relay =
-            json!({"name": "mail", "server": "smtp://127.0.0.1:25", "from": "billing@provider.example"});
-        provider.configure(ConfigChange::put("", of::<MailRelay>(relay)));
+        provider.add_relay();
         provider.travel(hour("01-12T00"));
         provider.bill_months(2..=4);
         assert_eq!(provider.totals(), totals);
         let is_notice = |work: &Work| matches!(work, Work::Mail(_, ACME, Topic::ComingPrices));
         assert_eq!(provider.state.outbox.work().filter(|(work, _)| is_notice(work)).count(), mails);
     }
+}
+
+/// Makes a change, and returns its customers, those of them who are notified, and its first day.
+fn reprice(provider: &mut Provider, change: ConfigChange) -> Option<String> {
+    let found = Repricing::of(&provider.state, &change);
+    provider.configure(change);
+    found.map(|one| format!("{} {} {}", one.customers, one.notified, one.from))
+}
+
+fn mailed() -> Value {
+    json!({"invoices": {"issuer": "us", "email": "ann@acme.example"}})
+}
+
+#[test]
+fn a_fee_that_is_raised_without_a_date_is_announced_for_the_next_month() {
+    let mut provider = customer(&json!({}), &mailed());
+    provider.add_relay();
+    assert_eq!(reprice(&mut provider, office(&json!({"title": "Office"}))), None);
+    assert_eq!(reprice(&mut provider, office(&json!({"monthly": "55"}))).unwrap(), "1 1 2027-02-01");
+    let coming = provider.state.billing.coming_prices(&provider.state, ACME);
+    assert_eq!(
+        Vec::from_iter(coming.iter().map(|one| (one.former_monthly, one.monthly))),
+        [(money("31"), money("55"))]
+    );
+    for midnight in ["01-12T00", "01-13T00", "01-31T00"] {
+        provider.travel(hour(midnight));
+    }
+    assert_eq!(provider.notices(ACME), [Topic::ComingPrices]);
+    let too_late = reprice(&mut provider, office(&json!({"monthly": "56"})));
+    assert_eq!(too_late.unwrap(), "1 0 2027-02-01");
+    provider.bill_months(2..=3);
+    assert_eq!(provider.totals(), ["21.00", "56.00"]);
+}
+
+#[test]
+fn a_dated_change_of_call_prices_is_announced_once_to_the_tenants_of_its_deck() {
+    let mut provider = customer(&json!({}), &mailed());
+    provider.add_relay();
+    provider.put("globex", json!({}), json!({}));
+    let deck = |name: &str| {
+        let changes = json!([{"from": "2027-02-01T00:00:00Z", "percent": "5"}]);
+        ConfigChange::put(
+            "",
+            of::<RateDeck>(json!({"name": name, "currency": "USD", "price_changes": changes})),
+        )
+    };
+    assert_eq!(reprice(&mut provider, deck("unused")), None);
+    assert_eq!(reprice(&mut provider, deck("retail")).unwrap(), "2 1 2027-02-01", "globex has no address");
+    for midnight in ["01-12T00", "01-13T00", "02-01T00"] {
+        provider.travel(hour(midnight));
+    }
+    assert_eq!(provider.notices(ACME), [Topic::ComingPrices]);
 }
 
 #[test]
