@@ -3,6 +3,7 @@
 mod access;
 pub(crate) mod accounting;
 mod billing;
+pub(crate) mod bulk;
 pub(crate) mod call_control;
 mod calls;
 mod cdrs;

@@ -6,6 +6,7 @@ mod backup;
 mod backup_source;
 mod bans;
 mod bucket_backup;
+mod bulk;
 mod call_control;
 mod calls;
 mod cdrs;

@@ -35,7 +35,7 @@ pub(crate) enum CommerceCommand {
         after_help = "Example:\n  tandem accounting tax --since 2027-01-01 --until 2027-04-01"
     )]
     Accounting(AccountingCommand),
-    /// Show or change a customer's standing
+    /// Show or change a customer's standing, or change many customers at once
     #[command(subcommand, after_help = "Example:\n  tandem customer suspend acme --reason 'fraud review'")]
     Customer(CustomerCommand),
     /// List unfinished tasks at suppliers, payment gateways, redirect services and mail relays, with their errors
@@ -361,6 +361,8 @@ pub(crate) enum CustomerCommand {
     Terminate(HoldArgs),
     #[command(flatten)]
     Contract(super::ContractCommand),
+    #[command(flatten)]
+    Bulk(super::bulk::BulkCommand),
     /// Lift a restriction, suspension or termination by staff
     #[command(after_help = "Example:\n  tandem customer resume acme")]
     Resume(OfTenant),

@@ -203,6 +203,7 @@ fn customer(command: CustomerCommand) -> anyhow::Result<()> {
     let (of, action, body) = match command {
         CustomerCommand::Show(of) => return of.get("standing", &STANDING),
         CustomerCommand::Contract(command) => return super::contracts::run(command),
+        CustomerCommand::Bulk(command) => return super::bulk::run(command),
         CustomerCommand::Restrict(HoldArgs { of, reason }) => (of, "restrict", json!({"reason": reason})),
         CustomerCommand::Suspend(HoldArgs { of, reason }) => (of, "suspend", json!({"reason": reason})),
         CustomerCommand::Terminate(HoldArgs { of, reason }) => (of, "terminate", json!({"reason": reason})),

@@ -10,6 +10,7 @@ mod e_invoices;
 mod impact;
 mod inbound;
 pub(crate) mod invoices;
+mod many_customers;
 mod order_faults;
 mod orders;
 mod payers;

@@ -138,7 +138,7 @@ def direct_debits(api: Api) -> None:
 
 
 def contracts(api: Api) -> None:
-    """Replaces an invoice of the customer of `direct_debits`, and gives notice for it."""
+    """Replaces an invoice of the customer of `direct_debits`, gives notice for it, and changes its limits."""
     api.call("post_tenants_tenant_charges", "payer", body=api.example("ChargeBody", "product"))
     wrong = api.call("post_tenants_tenant_invoices", "payer")["number"]
     api.call("get_tenants_tenant_invoices_number_reissue", "payer", wrong)
@@ -147,6 +147,11 @@ def contracts(api: Api) -> None:
     last_day = time.strftime("%Y-%m-%d", time.gmtime(time.time() + 90 * 86_400))
     api.call("post_tenants_tenant_termination", "payer", body=api.example("NoticeBody", last_day=last_day))
     api.call("post_tenants_tenant_termination_withdraw", "payer")
+    body = {"tenants": ["payer"], "set": {"limits": {"calls": 30}}, "start": last_day}
+    assert api.call("post_customer_changes", body=body | {"dry_run": True})["customer_count"] == 1
+    change = api.call("post_customer_changes", body=body)["id"]
+    assert api.call("get_customer_changes_id", change)["state"] == "waiting"
+    assert api.call("post_customer_changes_id_undo", change)["state"] == "undone"
 
 
 def webhook(api: Api) -> None:

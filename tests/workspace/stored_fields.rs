@@ -57,6 +57,8 @@ const TIMES: [(&str, &[&str]); 2] = [
             "CallPriceChange.from",
             "CallPriceNotice.from",
             "Collection.created",
+            "CustomerChange.created",
+            "CustomerChange.undone",
             "Erasure.imported_until",
             "PhoneVerdict.at",
             "Pool.changed",

@@ -1,8 +1,9 @@
-//! Sends the e-mails about orders, ports, prices, payments and dunning.
+//! Sends the e-mails about orders, ports, prices, changed terms, payments and dunning.
 //!
 //! The outbox holds only a mail's topic. The text is written from the state when the mail is sent, and a repeated mail
 //! has the same `Message-ID`.
 
+mod changes;
 mod debits;
 mod orders;
 mod payments;
@@ -104,6 +105,8 @@ fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {
         Topic::DebitReturned(id) => debits::returned(reader, view.commerce.payment(tenant, id)?)?,
         Topic::Dunning(action) => payments::dunning(reader, action)?,
         Topic::ComingPrices => prices::coming(reader)?,
+        Topic::CustomerChange(id) => changes::made(reader, id)?,
+        Topic::CustomerChangeUndone(id) => changes::undone(reader, id)?,
         Topic::Notice => termination::confirmed(reader)?,
         Topic::ServiceRestored => payments::restored(reader)?,
     })

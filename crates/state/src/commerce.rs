@@ -6,6 +6,7 @@
 mod action;
 mod allowance;
 pub mod bank;
+pub mod bulk;
 pub(crate) mod catalog;
 pub(crate) mod customer;
 pub(crate) mod cutover;
@@ -131,6 +132,11 @@ subject_tables! {
                 Owner::Key(|owner| (owner, String::new())),
                 Bound::Rule("only staff import them, and a reseller keeps a limited number"),
                 Travel::ArchiveAndTrash(Restore::Merged);
+            /// The changes of many customers that the provider and each reseller have made.
+            1020 customer_changes: Records<bulk::CustomerChange> =>
+                Owner::Key(|seller| (seller, 0)),
+                Bound::Rule("a seller keeps a limited number, each of a limited number of customers"),
+                Travel::Stays("pending work finishes where it is");
         }
         head {
             /// The last ID of an order, port order, payment or task.
@@ -146,6 +152,7 @@ impl Subject for Commerce {
         match kind {
             Kind::Product => state.find::<Product>(owner, key)?.removal_blocker(state),
             Kind::PaymentGateway => state.find::<PaymentGateway>(owner, key)?.removal_blocker(state),
+            Kind::Plan | Kind::RateDeck => bulk::removal_blocker(state, kind, key),
             Kind::Tenant if !legacy::deletes_sellers(state) => {
                 sales_channel_of(state, key).or_else(|| ownership::removal_blocker(state, key))
             }

@@ -33,6 +33,7 @@ macro_rules! commands {
 // and `Expire` refund a message as `Report` does, and `Stream` is rated as a call. `Survival` has its own simulation,
 // and `InvoiceNow`, `GiveNotice` and `Reissue` are in the random years of contracts, in `tandem-billing`.
 // `Debit` and `Collection` book through the code of `ReportPayment`, and have tests of their own.
+// `ChangeCustomers` and its undo make the changes of `Configure`, and `TextCaller` sends as `Send` does.
 commands! {
     Command {
         generated: RaiseApplyVersion Configure CreateCall Checkpoint EndCall Salvage PostEntry OpenPeriods Rerate;
@@ -44,7 +45,8 @@ commands! {
     }
     Action {
         generated: SignUp BillMonths Review BackfillInvoices Bank CloseBooks;
-        others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault SaveImportMap Collection;
+        others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault SaveImportMap Collection
+            ChangeCustomers UndoCustomerChange;
     }
     TenantAction {
         generated: PlaceOrder CancelOrder ReportDelivery SubmitPort UpdatePort StartPayment ReportPayment
@@ -60,11 +62,11 @@ commands! {
     IntegrationAction {
         generated: ;
         others: TrunkTest Warrant Certificate Sms Stream NoteError Webhook Identity Speech Crm Chat Push QualityReport LineTest ObjectStore Task
-            Skipped NoteRecovery NoteFullMailbox TryMailboxPin Bundle;
+            Skipped NoteRecovery NoteFullMailbox TryMailboxPin Bundle Repeat;
     }
     SmsAction {
         generated: Send Report;
-        others: Receipt Expire Receive;
+        others: Receipt Expire Receive TextCaller;
     }
 }
 

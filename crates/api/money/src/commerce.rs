@@ -2,6 +2,7 @@
 //!
 //! The steps that the routes of orders, port orders and standing share.
 
+mod bulk;
 pub(crate) mod catalog;
 pub(crate) mod offers;
 pub(crate) mod orders;
@@ -26,6 +27,7 @@ use tandem_state::config::Tenant;
 use tandem_state::{ClusterTime, Command, Reply, TenantId, message};
 
 pub(super) fn add_to(table: &mut RouteTable) {
+    bulk::add_to(table);
     catalog::add_to(table);
     offers::add_to(table);
     orders::add_to(table);

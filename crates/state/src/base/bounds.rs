@@ -4,6 +4,7 @@
 use tandem_callflow::{Reason, reason};
 
 use crate::calls::Party;
+use crate::config::ValidationError;
 use crate::outcome::Refusal;
 
 /// Outcomes kept per node for retries; the oldest are evicted first.
@@ -70,6 +71,12 @@ pub const PENDING_MAX: u32 = 20;
 pub const PAYMENTS_PER_DAY_MAX: u32 = 100;
 /// The orders, the port orders and the payments that the state keeps for each tenant. The ledger keeps their amounts.
 pub const RECORDS_KEPT: usize = 2_000;
+/// The customers of one change of many. Calls wait while it is applied.
+pub const CHANGED_CUSTOMERS_MAX: usize = 1_000;
+/// The changes of many customers that the state keeps for the provider, and for each reseller.
+pub const CUSTOMER_CHANGES_KEPT: u32 = 50;
+/// Bytes of a text that staff write to customers.
+pub const PARAGRAPHS_MAX: usize = 2_000;
 /// Bytes of a URL.
 pub const URL_MAX: usize = 2_048;
 /// Milliseconds in 24 hours.
@@ -187,6 +194,18 @@ pub(crate) fn check_non_blank_len(field: &str, text: &str, max: usize) -> Result
         return Err(invalid(field, reason!(Required as required, "is empty")));
     }
     check_len(field, text, max)
+}
+
+/// Validates a text for customers, which may have line breaks.
+pub(crate) fn check_paragraphs(field: &'static str, text: &str) -> Result<(), ValidationError> {
+    if text.len() <= PARAGRAPHS_MAX && text.chars().all(|c| c == '\n' || !c.is_control()) {
+        return Ok(());
+    }
+    let why = reason!(
+        TooLong as too_long(most = PARAGRAPHS_MAX),
+        "is longer than {most} bytes, or has a control character other than a line feed"
+    );
+    Err(ValidationError::new(field, why))
 }
 
 /// Truncates a string to at most `max` bytes, at a character boundary.

@@ -3,7 +3,7 @@
 use tandem_callflow::reason;
 
 use super::money::Money;
-use super::{CallerCounters, Notice, Period, PeriodBounds, PriceNotice, legacy};
+use super::{CallerCounters, Day, Notice, Period, PeriodBounds, PriceNotice, legacy};
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
 use crate::ids::ClusterTime;
@@ -38,6 +38,12 @@ impl State {
             }
             Notice::end_if_due(self, step, *tenant, confirmed);
             crate::commerce::plan_change::start_if_due(self, step, *tenant, confirmed);
+            crate::commerce::bulk::actions::start_due(
+                self,
+                step,
+                *tenant,
+                confirmed_day(bounds, now, confirmed),
+            );
             self.billing.start_books(&self.common, *tenant);
             let Some(account) = self.billing.accounts.get_mut(tenant) else { continue };
             if account.day.ends <= now && account.day.ends > ClusterTime(0) {
@@ -68,6 +74,15 @@ impl State {
             PriceNotice::announce(self, step, *tenant);
         }
         Ok(Reply::Done)
+    }
+}
+
+/// The tenant's day, without the time that an unconfirmed downtime has added.
+fn confirmed_day(bounds: &PeriodBounds, now: ClusterTime, confirmed: ClusterTime) -> Day {
+    match bounds.days {
+        Some(days) if confirmed < now => days.tenant.day_at(confirmed),
+        Some(days) => days.tenant.day_from(now),
+        None => Day::in_utc(confirmed),
     }
 }
 

@@ -46,8 +46,8 @@ pub struct RateDeck {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub markup: Option<Markup>,
     /// Price changes. Up to 64. From its time on, each changes all call prices of this deck and of the decks that are
-    /// built on it by a percentage. SMS and streams keep their prices. Tandem mails a notice to the tenants. If omitted,
-    /// an existing deck keeps its list, and `[]` removes it. Example:
+    /// built on it by a percentage. SMS and streams keep their prices. Tandem mails a notice to the tenants. If
+    /// omitted, an existing deck keeps its list, and `[]` removes it. Example:
     /// `[{"from":"2028-04-01T00:00:00+01:00","percent":"5"}]`.
     #[n(400, since = 7)]
     #[field(kept)]

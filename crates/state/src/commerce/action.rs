@@ -68,6 +68,11 @@ pub enum Action {
     /// Makes, confirms or cancels a collection file of such an owner.
     #[n(95, since = 7)]
     Collection(#[n(1)] TenantId, #[n(2)] CollectionAction),
+    /// Changes these customers of such an owner. Replies with the change's ID.
+    #[n(400, since = 7)]
+    ChangeCustomers(#[n(1)] TenantId, #[n(2)] Vec<TenantId>, #[n(3)] Box<bulk::ChangeRequest>),
+    #[n(401, since = 7)]
+    UndoCustomerChange(#[n(1)] TenantId, #[n(2)] u64),
 }
 
 /// A command for one tenant. Numbers are IDs of its records. A command that creates a record replies with its ID.
@@ -277,6 +282,10 @@ fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Outcome 
         Action::SignUp(signup) => return sign_up(state, step, signup).map(Reply::Placed),
         Action::Ledger(tenant, action) => return action.apply(state, step, *tenant),
         Action::Collection(owner, action) => return DebitBook::new(state, step).act(*owner, action),
+        Action::ChangeCustomers(seller, tenants, request) => {
+            return request.make(state, step, *seller, tenants).map(Reply::Placed);
+        }
+        Action::UndoCustomerChange(seller, id) => bulk::actions::undo(state, step, *seller, *id)?,
         Action::Bank(owner, action) => action.apply(state, step, *owner)?,
         Action::SaveImportMap(owner, source, pairs) => {
             super::import_map::save(state, step, (*owner, source), pairs)?

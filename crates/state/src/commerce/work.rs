@@ -117,6 +117,11 @@ pub enum Topic {
     DebitNotice(#[n(1)] u64),
     #[n(98, since = 7)]
     DebitReturned(#[n(1)] u64),
+    /// Staff have changed the tenant with others, or will.
+    #[n(400, since = 7)]
+    CustomerChange(#[n(1)] u64),
+    #[n(401, since = 7)]
+    CustomerChangeUndone(#[n(1)] u64),
 }
 
 impl Commerce {

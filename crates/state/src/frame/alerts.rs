@@ -97,6 +97,7 @@ pub fn of_state(state: &State, is_wanted: impl Fn(Option<TenantId>) -> bool) -> 
     alerts.extend(crate::shares::alerts::of_tenants(state, |tenant| is_wanted(Some(tenant))));
     alerts.extend(crate::registrations::networks::alerts(state, |tenant| is_wanted(Some(tenant))));
     alerts.extend(crate::commerce::bank::differences::alerts(state, &is_wanted));
+    alerts.extend(crate::commerce::bulk::alerts(state).filter(|alert| is_wanted(alert.tenant)));
     let calls = state.emergency.calls().all().filter(|call| is_wanted(Some(call.tenant)));
     alerts.extend(crate::emergency::calls::alerts(state, calls, state.time));
     let is_served = |tenant: TenantId| is_wanted(Some(tenant)) && !state.is_staged(tenant);

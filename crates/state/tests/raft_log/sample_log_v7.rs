@@ -289,6 +289,29 @@ fn calendar() -> Vec<Proposal> {
         IntegrationAction::Repeat(Occurrence { tenant, id: "bell".into(), at }).into(),
         QueueAction::Archive(vec![QueueRecord { tenant, at, agent: "101".into(), entry: QueueEntry::Note(note) }]).of(tenant),
     ];
+    commands.into_iter().zip(1_100..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
+}
+
+/// A change of many customers that waits for its day, and one that is applied and undone.
+fn many_customers() -> Vec<Proposal> {
+    use serde_json::{from_value, json};
+    use tandem_state::TenantId;
+    use tandem_state::billing::Day;
+    use tandem_state::commerce::Action;
+    use tandem_state::commerce::bulk::ChangeRequest;
+    let change = |set, start| {
+        let (set, message) = (from_value(set).unwrap(), "Hello".to_owned());
+        let request = ChangeRequest { set, replaces: None, start, notify: true, message };
+        Command::from(Action::ChangeCustomers(TenantId::PROVIDER, vec![TenantId(3)], Box::new(request)))
+    };
+    let limits = json!({"plans": [], "limits": {"calls": 5, "storage_mb": null}, "credit_limit": "9",
+        "spend_limits": {"daily": "2"}});
+    let commands = [
+        change(limits, None),
+        // An ID follows the clock.
+        Action::UndoCustomerChange(TenantId::PROVIDER, 2_997).into(),
+        change(json!({"rate_deck": "terms", "limits": {"registrations": 7}}), Some(Day(30))),
+    ];
     commands.into_iter().zip(1_200..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
 }
 
@@ -310,6 +333,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         at(2_990, debits()),
         at(2_995, duties()),
         at(2_996, calendar()),
+        at(2_997, many_customers()),
     ]);
     [genesis(), at(2_000, raise())].into_iter().chain(own).collect()
 }

@@ -18,7 +18,8 @@ const READ_BY_SUPPORT: &str = "alerts/history bans calls changes cluster denied-
     T/flows T/greetings/* T/holiday-lists T/key-profiles T/locations T/mailboxes T/night-modes T/parking \
     T/queues T/queues/*/figures T/reach/* T/registrations T/registrations/refused T/reports/missed-calls \
     T/reports/quality T/ring-group-members T/ring-groups T/rotas T/rooms T/trash T/users T/users/*/view T/warnings \
-    T/agents/*/workplace T/queue-calls T/registrations/ended T/reports/queues T/wallboard country-numbers";
+    T/agents/*/workplace T/queue-calls T/registrations/ended T/reports/queues T/wallboard country-numbers \
+    customer-changes";
 
 /// Lists whose items are audio.
 const LISTED_BY_SUPPORT: &str = "prompt-sets T/objects";
@@ -27,7 +28,7 @@ const READ_BY_BILLING: &str = "bank-accounts bank-balances bank-transfers closed
     exchange-rates issuers journal payments rate-decks rate-decks/*/rates rate-decks/*/versions reports/balances \
     reports/inventory reports/receivables reports/sales reports/tax T/billing-details T/invoice-preview T/invoice-preview/pdf \
     T/invoices/*/ubl T/payment-settings T/payments T/prices mandates debit-collections debit-collection-preview \
-    T/invoices/*/reissue T/statement T/statement/pdf tax-rules reports/below-cost";
+    T/invoices/*/reissue T/statement T/statement/pdf tax-rules reports/below-cost customer-changes";
 
 /// [`super::check_change`] limits the fields.
 const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blocklist T/changes/*/undo \

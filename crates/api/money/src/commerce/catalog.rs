@@ -8,6 +8,7 @@ use tandem_api_core::query::Path;
 use tandem_api_core::response::JsonResponse;
 use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use tandem_api_core::session::Session;
+use tandem_api_core::views::commerce::bulk::ComingChangeView;
 use tandem_api_core::views::commerce::catalog::{
     BundleView, CatalogPlanView, CatalogProductView, CatalogView, ComingCallPriceView, ComingPriceView,
     NextPlanView, SubscriptionKind, SubscriptionView, SubscriptionsView, price_text,
@@ -142,6 +143,7 @@ fn subscriptions_of(session: &Session, tenant: &str) -> Result<SubscriptionsView
         next_plan,
         coming_prices,
         coming_call_prices: ComingCallPriceView::all_of(state, id),
+        coming_changes: ComingChangeView::all_of(state, id),
         discounts,
         minute_bundles,
     })

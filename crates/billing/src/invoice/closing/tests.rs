@@ -4,6 +4,7 @@ mod clock;
 mod contracts;
 mod corrections;
 mod invoices;
+mod many_customers;
 mod older;
 mod periods;
 mod reissue;

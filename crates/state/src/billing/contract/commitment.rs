@@ -14,6 +14,7 @@ use crate::commerce::PlanChange;
 use crate::config::{Common, Extension, Plan, ValidationError};
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
+use crate::tables::OrdMap;
 
 const MONTHS_MAX: u32 = 120;
 const NOTICE_DAYS_MAX: i64 = 366;
@@ -97,6 +98,17 @@ impl Billing {
         MinimumTerm::agreed(common, tenant, plan)
             .or_else(begun)
             .filter(|day| *day >= self.today(common, tenant))
+    }
+
+    /// The last day of the term that has begun with each of a tenant's plans.
+    pub(crate) fn minimum_terms(&self, tenant: TenantId) -> OrdMap<String, Day> {
+        self.accounts.get(&tenant).map(|account| account.contracts.minimum_terms.clone()).unwrap_or_default()
+    }
+
+    pub(crate) fn set_minimum_terms(&mut self, tenant: TenantId, terms: OrdMap<String, Day>) {
+        if let Some(account) = self.accounts.get_mut(&tenant) {
+            account.contracts.minimum_terms = terms;
+        }
     }
 
     /// Starts the minimum terms of the plans that have `begun`. They take over the term of a plan that has `ended` with

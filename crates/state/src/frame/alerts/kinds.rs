@@ -112,6 +112,8 @@ kinds! {
         "A tenant has an overdue invoice",
     PortActionRequired "port_action_required" "TandemPortActionRequired" Customer 0 "account-blocked"
         "A port order must be corrected",
+    CustomerChangeFailed "customer_change_failed" "TandemCustomerChangeFailed" Ticket 0 "work-lost"
+        "A change of many customers has not started for some of them",
     IntegrationFailing "integration_failing" "TandemIntegrationFailing" Ticket 0 "integration-failing"
         "The last exchange with another system has failed",
     StirCertificateExpiring "stir_certificate_expiring" "TandemStirCertificateExpires" Escalating 0 "certificate-expiring"

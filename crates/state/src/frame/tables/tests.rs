@@ -24,8 +24,9 @@ const WITHOUT_TENANT: [(&str, &str); 4] = [
     (
         "Trunks::health Billing::provider_spend Trunks::registered_flows Trunks::recent_calls \
          Trunks::tests Sms::seen Sms::early_receipts AlertLog::records AlertLog::silences \
-         AlertLog::thresholds Commerce::bank_books Privacy::deferred Warrants::all Warrants::log",
-        "rows of the provider's trunks, currencies, gateways, bank accounts and alerts",
+         AlertLog::thresholds Commerce::bank_books Commerce::customer_changes Privacy::deferred Warrants::all \
+         Warrants::log",
+        "rows of the provider's trunks, currencies, gateways, bank accounts, changes and alerts",
     ),
     (
         "Numbers::aging Billing::written_off ObjectStores::moved_files ObjectStores::contents \

@@ -143,6 +143,8 @@ fn interception<'a>(
             | Action::Ledger(id, _)
             | Action::Bank(id, _)
             | Action::Collection(id, _)
+            | Action::ChangeCustomers(id, ..)
+            | Action::UndoCustomerChange(id, _)
             | Action::CloseBooks(id, ..)
             | Action::SaveImportMap(id, ..) => refused(*id),
             Action::BillMonths(bills) => bills.iter().find_map(|bill| refused(bill.tenant)),

@@ -9,6 +9,7 @@ use tandem_state::config::{Plan, Product, ProductKind};
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 
+use super::bulk::ComingChangeView;
 use crate::views::variant_name;
 
 /// Formats a price with the currency's decimal places, or with more if it has a fraction of the minor unit.
@@ -371,6 +372,9 @@ pub struct SubscriptionsView {
     /// Coming call prices. The dated changes of the tenant's rate decks.
     #[serde(default)]
     pub coming_call_prices: Vec<ComingCallPriceView>,
+    /// Coming changes. The changes of the tenant's plans, rate deck or limits that staff have announced.
+    #[serde(default)]
+    pub coming_changes: Vec<ComingChangeView>,
     /// Discounts. The percentages that the invoices take off the monthly fees.
     #[serde(default)]
     pub discounts: Vec<Discount>,
