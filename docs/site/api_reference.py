@@ -74,7 +74,7 @@ SUBJECTS = [
     Subject(
         "api-types-tenants.md",
         "Tenants and users",
-        "caller_screening compliance identity_providers legal_holds migration personal_data "
+        "announcements caller_screening compliance identity_providers legal_holds migration personal_data "
         "retention session tenants tokens trash users",
     ),
     Subject("api-types-cluster.md", "Cluster", ""),

@@ -136,6 +136,7 @@ def commerce_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("legal_holds_key", ("case-17",), example("LegalHold", "name")),
         ("caller_screening_key", ("dno",), example("ScreeningRule", "name trunks")),
         ("tax_rules_key", ("texas",), {"place": "US-TX", "rates": [{"percent": "6.25"}]}),
+        ("announcements_key", ("upgrade",), example("Announcement", "name mail")),
         ("dunning_policies_key", ("strict",), example("DunningPolicy", "name on_balance")),
         ("denied_phones_key", ("t46s-old",), example("DeniedPhone", "name")),
         ("firmware_key", ("ht802",), example("Firmware", "name")),

@@ -54,6 +54,10 @@ const TIMES: [(&str, &[&str]); 2] = [
     (
         "it stays, as a record of the past or a date of the calendar",
         &[
+            "AnnouncedPeriod.ends",
+            "AnnouncedPeriod.starts",
+            "Announcement.ends",
+            "Announcement.starts",
             "CallPriceChange.from",
             "CallPriceNotice.from",
             "Collection.created",

@@ -1,5 +1,6 @@
 //! Tests the routes of the number inventory, the catalogue, orders, port orders and standing.
 
+mod announcements;
 mod bulk;
 mod inventory;
 mod orders;

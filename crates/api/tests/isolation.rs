@@ -32,6 +32,7 @@ const NARROWED_ROUTES: &[&str] = &[
     "/v1/search",
     "/v1/line-tests",
     "/v1/line-tests/{id}",
+    "/v1/banners",
     "/v1/bank-balances",
     "/v1/bank-statements",
     "/v1/bank-transfers",

@@ -1,8 +1,9 @@
-//! Sends the e-mails about orders, ports, prices, changed terms, payments and dunning.
+//! Sends the e-mails about orders, ports, prices, changed terms, maintenance, payments and dunning.
 //!
 //! The outbox holds only a mail's topic. The text is written from the state when the mail is sent, and a repeated mail
 //! has the same `Message-ID`.
 
+mod announcements;
 mod changes;
 mod debits;
 mod orders;
@@ -18,7 +19,7 @@ use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, RemoteError};
 use tandem_state::commerce::{PortDocument, Topic, Work, recipients};
-use tandem_state::config::{Issuer, NumberSupplier};
+use tandem_state::config::{Announcement, Issuer, NumberSupplier};
 use tandem_state::{State, TenantId};
 use tandem_transport::smtp::Attachment;
 
@@ -107,6 +108,7 @@ fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {
         Topic::ComingPrices => prices::coming(reader)?,
         Topic::CustomerChange(id) => changes::made(reader, id)?,
         Topic::CustomerChangeUndone(id) => changes::undone(reader, id)?,
+        Topic::Announcement(ref name) => announcements::announced(reader, name)?,
         Topic::Notice => termination::confirmed(reader)?,
         Topic::ServiceRestored => payments::restored(reader)?,
     })
@@ -125,6 +127,7 @@ fn recipient<'a>(reader: &Reader<'a>, topic: &Topic) -> Option<&'a str> {
                 .filter(|to| recipients::is_allowed(view, reader.id, to))
                 .or_else(|| reader.address())
         }
+        Topic::Announcement(_) => Announcement::recipient(view, reader.id),
         _ => reader.address(),
     }
 }

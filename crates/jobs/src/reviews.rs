@@ -1,4 +1,5 @@
-//! Takes dunning steps, starts automatic payments, and ends probations and unpaid sign-up orders.
+//! Takes dunning steps, starts automatic payments, ends probations and unpaid sign-up orders, and queues the e-mails of
+//! announcements.
 
 use std::time::Duration;
 
@@ -20,11 +21,10 @@ impl Job for Reviews {
 
     fn keys(&self) -> Vec<()> {
         let view = self.0.view();
-        if view.commerce.customers().is_empty() && view.billing.receivables().is_empty() {
-            Vec::new()
-        } else {
-            vec![()]
-        }
+        let is_idle = view.commerce.customers().is_empty()
+            && view.billing.receivables().is_empty()
+            && view.config().announcements.is_empty();
+        if is_idle { Vec::new() } else { vec![()] }
     }
 
     async fn run(&self, (): &(), _: u32) -> Result<(), RemoteError> {

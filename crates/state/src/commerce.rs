@@ -5,6 +5,7 @@
 
 mod action;
 mod allowance;
+pub(crate) mod announcement;
 pub mod bank;
 pub mod bulk;
 pub(crate) mod catalog;
@@ -137,6 +138,11 @@ subject_tables! {
                 Owner::Key(|seller| (seller, 0)),
                 Bound::Rule("a seller keeps a limited number, each of a limited number of customers"),
                 Travel::Stays("pending work finishes where it is");
+            /// The announcements that each tenant was mailed.
+            1021 announced: OrdMap<TenantId, announcement::Announced> =>
+                Owner::Key(|tenant| tenant),
+                Bound::Rule("a tenant has one row"),
+                Travel::Stays("an announcement is about this cluster");
         }
         head {
             /// The last ID of an order, port order, payment or task.

@@ -1,4 +1,4 @@
-//! A change of many customers starts once, although the leader fails at that midnight.
+//! A change of many customers and an announcement take effect once, although the leader fails.
 
 use std::time::{Duration, Instant};
 
@@ -64,4 +64,27 @@ fn a_change_of_many_customers_is_mailed_started_and_undone_across_a_failover() {
     let undone = demo.json(survivor, &["customer", "undo-change", id]);
     assert_eq!([&undone["customers"][0]["state"], &undone["customers"][1]["state"]], ["reverted"; 2]);
     eventually(SOON, "the notices of the undo", || (mails_with(&server, "is withdrawn") == 2).then_some(()));
+}
+
+#[test]
+fn an_announcement_is_mailed_by_the_next_leader_in_the_tenants_time_zone() {
+    let server = MailServer::start("announcement");
+    let demo = Demo::start_new_with_env(subnet(), &Vec::new());
+    let mut file = config(&server);
+    file["announcements"] = json!([{"name": "works", "title": "Switch upgrade", "tenants": ["north"], "mail": true,
+        "starts": "2099-07-01T01:00:00Z", "ends": "2099-07-01T03:00:00Z"}]);
+    let (code, text) = demo.request(1, "POST", "/v1/config", &file.to_string()).expect("an answer");
+    assert_eq!(code, 200, "{text}");
+    let leader = demo.leader(1).expect("a leader");
+    demo.kill(leader);
+
+    let mail = eventually(3 * SOON, "the e-mail", || {
+        server.mails().into_iter().find(|mail| mail.contains("Subject: Switch upgrade"))
+    });
+    assert!(mail.contains("books@north.example") && mail.contains("1 July 2099, 02:00 BST"), "{mail}");
+    let survivor = if leader == 1 { 2 } else { 1 };
+    let works = eventually(3 * SOON, "the announcement", || {
+        demo.items(survivor, "/v1/announcements").pop().filter(|works| works["mailed"] == 1)
+    });
+    assert_eq!(works["audience"], 1);
 }

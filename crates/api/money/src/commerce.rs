@@ -2,6 +2,7 @@
 //!
 //! The steps that the routes of orders, port orders and standing share.
 
+mod banners;
 mod bulk;
 pub(crate) mod catalog;
 pub(crate) mod offers;
@@ -27,6 +28,7 @@ use tandem_state::config::Tenant;
 use tandem_state::{ClusterTime, Command, Reply, TenantId, message};
 
 pub(super) fn add_to(table: &mut RouteTable) {
+    banners::add_to(table);
     bulk::add_to(table);
     catalog::add_to(table);
     offers::add_to(table);

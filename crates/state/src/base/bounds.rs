@@ -75,6 +75,8 @@ pub const RECORDS_KEPT: usize = 2_000;
 pub const CHANGED_CUSTOMERS_MAX: usize = 1_000;
 /// The changes of many customers that the state keeps for the provider, and for each reseller.
 pub const CUSTOMER_CHANGES_KEPT: u32 = 50;
+/// The announcements of maintenance, past ones included.
+pub const ANNOUNCEMENTS_MAX: usize = 100;
 /// Bytes of a text that staff write to customers.
 pub const PARAGRAPHS_MAX: usize = 2_000;
 /// Bytes of a URL.

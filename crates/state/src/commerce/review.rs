@@ -7,7 +7,7 @@ use super::debit::{DebitBook, Debits};
 use crate::apply::ApplyStep;
 use crate::commerce::order::fulfil::cancel_order;
 use crate::commerce::payment::automatic::start_due_payment;
-use crate::commerce::{Commerce, legacy};
+use crate::commerce::{Commerce, announcement, legacy};
 use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
@@ -27,7 +27,9 @@ impl State {
                 || self.commerce.due_payment(&self.common, &self.billing, *tenant, now).is_some()
                 || Debits::of(self).is_review_due(&self.outbox, *tenant, now)
         };
-        all.into_iter().filter(is_due).collect()
+        let due: BTreeSet<TenantId> =
+            all.into_iter().filter(is_due).chain(announcement::due_tenants(self)).collect();
+        due.into_iter().collect()
     }
 
     pub(crate) fn review(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
@@ -44,6 +46,7 @@ impl State {
         DebitBook::new(self, step).review(tenant);
         self.commerce.update_dunning(&self.common, &mut self.outbox, &self.billing, step, tenant);
         start_due_payment(self, step, tenant);
+        announcement::mail_due(self, step, tenant);
     }
 }
 

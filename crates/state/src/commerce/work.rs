@@ -122,6 +122,9 @@ pub enum Topic {
     CustomerChange(#[n(1)] u64),
     #[n(401, since = 7)]
     CustomerChangeUndone(#[n(1)] u64),
+    /// The announcement with this name.
+    #[n(402, since = 7)]
+    Announcement(#[n(1)] String),
 }
 
 impl Commerce {

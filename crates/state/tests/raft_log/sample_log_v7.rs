@@ -268,13 +268,16 @@ fn calendar() -> Vec<Proposal> {
     let rota: Rota = from_value(json!({"name": "duty", "members": ["101", "+447700900123"],
         "starts": "2027-01-04T09:00", "shifts": [shift], "backups": 1, "overflow": {"mailbox": "101"}}))
     .unwrap();
-    let room: Conference = from_value(json!({"name": "alarm", "pages": true, "emergency": true, "calls": ["101"]})).unwrap();
+    let room: Conference =
+        from_value(json!({"name": "alarm", "pages": true, "emergency": true, "calls": ["101"]})).unwrap();
     let page: Number = from_value(json!({"number": "803", "to": {"room": "alarm"}})).unwrap();
     let did: Number = from_value(json!({"number": "+442079460803", "to": {"rota": "duty"},
         "missed_calls": {"emails": ["office@acme.example"]}}))
     .unwrap();
-    let bell: ScheduledCall =
-        from_value(json!({"id": "bell", "calls": "803", "by": "101", "repeats": {"times": ["Mon-Fri 08:55"]}})).unwrap();
+    let bell: ScheduledCall = from_value(
+        json!({"id": "bell", "calls": "803", "by": "101", "repeats": {"times": ["Mon-Fri 08:55"]}}),
+    )
+    .unwrap();
     let changes = vec![
         ConfigChange::put("acme", rota),
         ConfigChange::put("acme", room),
@@ -287,9 +290,15 @@ fn calendar() -> Vec<Proposal> {
     let commands = [
         Command::Configure { changes },
         IntegrationAction::Repeat(Occurrence { tenant, id: "bell".into(), at }).into(),
-        QueueAction::Archive(vec![QueueRecord { tenant, at, agent: "101".into(), entry: QueueEntry::Note(note) }]).of(tenant),
+        QueueAction::Archive(vec![QueueRecord {
+            tenant,
+            at,
+            agent: "101".into(),
+            entry: QueueEntry::Note(note),
+        }])
+        .of(tenant),
     ];
-    commands.into_iter().zip(1_100..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
+    commands.into_iter().zip(1_300..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
 }
 
 /// A change of many customers that waits for its day, and one that is applied and undone.
@@ -315,6 +324,26 @@ fn many_customers() -> Vec<Proposal> {
     commands.into_iter().zip(1_200..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
 }
 
+/// An announcement, and its e-mail to a tenant.
+fn announcement() -> Vec<Proposal> {
+    use serde_json::{from_value, json};
+    use tandem_state::TenantId;
+    use tandem_state::commerce::Action;
+    use tandem_state::config::{Announcement, ConfigChange, MailRelay, User, UserRole};
+    let relay =
+        json!({"name": "notices", "server": "smtp://mail.example:25", "from": "noc@provider.example"});
+    let works = json!({"name": "works", "title": "Maintenance", "text": "Brief.", "starts": "2028-04-02T02:00:00Z",
+        "ends": "2028-04-02T04:00:00Z", "banner_days": 3, "direct_only": true, "admins_only": true, "mail": true});
+    let admin = User { email: "noc@customer.example".into(), role: UserRole::TenantAdmin, ..User::default() };
+    let changes = vec![
+        ConfigChange::put("bound", admin),
+        ConfigChange::put("", from_value::<MailRelay>(relay).unwrap()),
+        ConfigChange::put("", from_value::<Announcement>(works).unwrap()),
+    ];
+    let commands = [Command::Configure { changes }, Action::Review(vec![TenantId(3)]).into()];
+    commands.into_iter().zip(1_210..).map(|(command, seq)| node_proposal(1, seq, command)).collect()
+}
+
 fn commands() -> Vec<Command> {
     let test = |action| IntegrationAction::TrunkTest("carrier".into(), Box::new(action)).into();
     let order = TestOrder { did: "+442079460199".into(), ..TestOrder::default() };
@@ -334,6 +363,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         at(2_995, duties()),
         at(2_996, calendar()),
         at(2_997, many_customers()),
+        at(2_998, announcement()),
     ]);
     [genesis(), at(2_000, raise())].into_iter().chain(own).collect()
 }

@@ -67,6 +67,7 @@ served! {
     DeniedPhone: read Operator, write Operator, body JSON;
     Firmware: read Operator, write Operator, body JSON;
     SipProxy: read Operator, write Operator, body JSON;
+    Announcement: read Operator, write Operator, body JSON;
     DunningPolicy: read Operator, write Operator, body JSON;
     AreaCode: read Operator, write Operator, body JSON;
     CountryNumbers: read Operator, write Operator, body JSON;

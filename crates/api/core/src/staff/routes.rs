@@ -6,7 +6,7 @@
 use axum::http::Method;
 use tandem_state::config::UserRole;
 
-const READ_BY_ALL: &str = "accounts alerts blocks cdrs offers orders plans port-orders products \
+const READ_BY_ALL: &str = "accounts alerts banners blocks cdrs offers orders plans port-orders products \
     reports/traffic search tenants T/account T/addons T/blocks T/brand T/catalog T/cdrs T/extensions \
     T/interactions T/invoices T/invoices/*/calls T/invoices/*/pdf invoices T/numbers T/orders T/ledger \
     T/reports/outcomes T/reports/traffic T/shares T/standing T/subscriptions T/port-orders T/termination";
@@ -19,7 +19,7 @@ const READ_BY_SUPPORT: &str = "alerts/history bans calls changes cluster denied-
     T/queues T/queues/*/figures T/reach/* T/registrations T/registrations/refused T/reports/missed-calls \
     T/reports/quality T/ring-group-members T/ring-groups T/rotas T/rooms T/trash T/users T/users/*/view T/warnings \
     T/agents/*/workplace T/queue-calls T/registrations/ended T/reports/queues T/wallboard country-numbers \
-    customer-changes";
+    announcements customer-changes";
 
 /// Lists whose items are audio.
 const LISTED_BY_SUPPORT: &str = "prompt-sets T/objects";

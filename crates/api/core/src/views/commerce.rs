@@ -1,6 +1,7 @@
 //! Sign-up, orders, payments and a customer's standing.
 
 pub mod bank;
+pub mod banner;
 pub mod bulk;
 pub mod catalog;
 pub mod debit;

@@ -37,6 +37,7 @@ pub use crate::callflows::callflow::Callflow;
 pub use crate::callflows::inner_network::{InnerNetwork, InnerPurpose};
 pub use crate::callflows::object::Object;
 pub use crate::calls::scheduled_call::{Callback, Page, ScheduledCall, ScheduledTarget};
+pub use crate::commerce::announcement::Announcement;
 pub use crate::commerce::bank::BankAccount;
 pub use crate::commerce::catalog::addon::Addon;
 pub use crate::commerce::catalog::handset::Handset;
@@ -187,6 +188,7 @@ macro_rules! for_each_provider_resource {
             74 bank_accounts BankAccount since 7,
             37 dunning_policies DunningPolicy since 3,
             38 signup_pages SignupPage since 3,
+            120 announcements Announcement since 7,
             46 sms_gateways SmsGateway since 4,
             45 speech_services SpeechService since 4,
             48 push_services PushService since 4,

@@ -87,6 +87,7 @@ fn filled() -> State {
     fill_resources(&mut state);
     let did = crate::config::Number { number: "+4930123456".into(), ..Default::default() };
     state.common.put_resource(ID, did);
+    state.commerce.edit().announced.insert(ID, Default::default());
     state.holders.begin(&state.clone().at_version(7).common);
     state
 }

@@ -80,6 +80,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
         | Kind::BankAccount
         | Kind::DunningPolicy
         | Kind::SignupPage
+        | Kind::Announcement
         | Kind::SmsGateway
         | Kind::SpeechService
         | Kind::SystemPrompt

@@ -16,7 +16,7 @@ const TRAVELLING_LISTS: &str = "bank_accounts invoices issuers payment_gateways 
     trunks users";
 /// Those whose rows for the provider stay. Each list of a tenant travels, but for what `selection::travels` leaves out.
 const STAYING_LISTS: &str = "area_codes caller_screening screening_versions legal_holds cdr_feeds country_numbers crm_templates default_shares denied_phones \
-    dunning_policies \
+    announcements dunning_policies \
     exchange_rates firmware handsets hep_collectors identity_providers inner_networks mail_relays number_ranges \
     number_suppliers object_stores phone_overrides products push_services redirect_services retention sip_proxies \
     sms_gateways speech_services spend_caps stir_shaken system_prompts tax_rules webhooks";

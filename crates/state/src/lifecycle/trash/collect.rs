@@ -43,6 +43,7 @@ fn kept(kind: Kind) -> Kept {
         // The trash would keep a number that the tenant has taken off its list.
         Kind::SmsOptOut => Kept::NotAlone,
         Kind::Addon
+        | Kind::Announcement
         | Kind::AreaCode
         | Kind::BankAccount
         | Kind::Callflow

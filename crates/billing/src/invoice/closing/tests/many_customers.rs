@@ -1,9 +1,10 @@
-//! One change of many customers: its start, its invoices and its undo.
+//! One change of many customers, with its start, its invoices and its undo; and the e-mails of an announcement.
 
 use tandem_state::alerts::AlertKind;
 use tandem_state::bounds::CUSTOMER_CHANGES_KEPT;
 use tandem_state::commerce::Topic;
 use tandem_state::commerce::bulk::{ChangeRequest, ChangeStage};
+use tandem_state::config::Announcement;
 
 use super::contracts::customer;
 use super::periods::day;
@@ -178,4 +179,27 @@ fn a_new_change_displaces_only_one_that_has_started() {
     assert!(matches!(provider.try_change(limit(99, None)), Err(Refusal::LimitReached { .. })));
     provider.travel(hour("02-01T00"));
     assert_eq!(provider.state.tenant(ACME).unwrap().limits.calls, Some(CUSTOMER_CHANGES_KEPT + 1));
+}
+
+#[test]
+fn an_announcement_is_mailed_once_for_each_period_to_each_tenant_with_an_address() {
+    let mut provider = two_customers();
+    let with_address = json!({"invoices": {"issuer": "us", "email": "ann@acme.example"}});
+    provider.put("acme", with_address.clone(), json!({}));
+    let announce = |provider: &mut Provider, text: &str, ends: &str| {
+        let works = json!({"name": "works", "title": "Maintenance", "text": text, "mail": true,
+            "starts": "2027-01-02T00:00:00Z", "ends": format!("2027-{ends}T00:00:00Z")});
+        provider.configure(ConfigChange::put("", of::<Announcement>(works)));
+        for _ in 0..2 {
+            provider.run(Action::Review(provider.state.due_reviews(provider.state.time)));
+        }
+        [ACME, GLOBEX].map(|tenant| provider.notices(tenant).len())
+    };
+    assert_eq!(announce(&mut provider, "Over.", "01-03"), [0, 0]);
+    assert_eq!(announce(&mut provider, "Brief.", "01-20"), [1, 0]);
+    assert_eq!(provider.notices(ACME), [Topic::Announcement("works".into())]);
+    assert_eq!(announce(&mut provider, "Very brief.", "01-20"), [1, 0]);
+    provider.put("globex", with_address, json!({}));
+    assert_eq!(announce(&mut provider, "Very brief.", "01-20"), [1, 1]);
+    assert_eq!(announce(&mut provider, "Longer.", "01-21"), [2, 2]);
 }
