@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand};
 use tandem_state::billing::money::Money;
+use tandem_state::config::NumberTarget;
 
 use super::Remote;
 use super::accounting::{AccountingCommand, BankCommand};
@@ -103,6 +104,24 @@ pub(crate) enum NumbersCommand {
         #[arg(long)]
         prefix: Option<String>,
     },
+    /// Give a tenant a block of DIDs with one destination: all of them, or none
+    #[command(
+        after_help = "Example:\n  tandem numbers assign acme +442079460100 +442079460119 --to extension=900"
+    )]
+    Assign {
+        #[command(flatten)]
+        of: OfTenant,
+        /// The first number in E.164 form
+        first: String,
+        /// The last number in E.164 form
+        last: String,
+        /// The destination: extension, flow, queue, room, mailbox or ring_group, with its number or name
+        #[arg(long, value_name = "KIND=NAME", value_parser = destination)]
+        to: NumberTarget,
+        /// The product whose monthly fee the tenant pays for each number
+        #[arg(long, value_name = "NAME")]
+        product: Option<String>,
+    },
     /// Take a number from its tenant. A number of the inventory then ages
     #[command(after_help = "Example:\n  tandem numbers release acme +442079460100")]
     Release {
@@ -130,6 +149,12 @@ pub(crate) enum NumbersCommand {
         #[command(flatten)]
         remote: Remote,
     },
+}
+
+fn destination(text: &str) -> Result<NumberTarget, String> {
+    let (kind, name) =
+        text.split_once('=').ok_or("expected a kind, `=` and a name, such as extension=900")?;
+    serde_json::from_value(serde_json::json!({kind: name})).map_err(|error| error.to_string())
 }
 
 #[derive(Debug, Args)]

@@ -98,6 +98,11 @@ fn numbers(command: NumbersCommand) -> anyhow::Result<()> {
             });
             show(of.remote.format(), &found, |found| rows(elements(found, "items"), OFFER))
         }),
+        NumbersCommand::Assign { of, first, last, to, product } => with_client(&of.remote, async |client| {
+            let body = json!({"first": first, "last": last, "to": to, "product": product});
+            client.post_order(&of.path("number-blocks"), &body).await?;
+            print(&format!("assigned {first} to {last}\n"))
+        }),
         NumbersCommand::Release { of, number } => with_client(&of.remote, async |client| {
             client.delete(&of.path(&format!("numbers/{}", segment(&number)))).await?;
             print(&format!("released {number}\n"))

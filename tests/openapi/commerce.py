@@ -29,6 +29,8 @@ def orders(api: Api) -> None:
     assert api.items("get_inventory", state="aging", prefix=number)
     api.call("post_inventory_number_end_aging", number)
     assert api.call("post_inventory", body=b"DID\n+441632960900\n", dry_run=True)["added"] == 1
+    block = {"first": "+441632960910", "last": "+441632960911", "to": TO}
+    api.call("post_tenants_tenant_number_blocks", TENANT, body=block)
 
 
 def plans_and_shipments(api: Api) -> None:

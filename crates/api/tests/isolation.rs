@@ -380,6 +380,9 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}" => json!({"domain": "stolen.example"}),
         "/v1/tenants/{tenant}/extensions/{key}" => json!({"password": "stolen-by-them"}),
         "/v1/tenants/{tenant}/numbers/{key}" => json!({"to": {"extension": "101"}}),
+        "/v1/tenants/{tenant}/number-blocks" => {
+            json!({"first": "+4930100", "last": "+4930101", "to": {"flow": "a"}})
+        }
         "/v1/tenants/{tenant}/ledger" => json!({"kind": "top_up", "amount": "100.00", "reason": "none"}),
         "/v1/tenants/{tenant}/charges" => json!({"amount": "100.00", "text": "none"}),
         "/v1/tenants/{tenant}/write-offs" | "/v1/tenants/{tenant}/ledger/{id}/reverse" => {

@@ -34,7 +34,7 @@ use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::warnings::{Warned, configure_if};
 
-pub use completion::{check_references, patched};
+pub use completion::{check_references, granted_did, patched};
 pub use conditional::{edit, if_all_unchanged, if_unchanged, import as import_all, until_settled};
 pub use patch::MergePatch;
 pub use rights::{Served, is_read_by_staff, roles_of};

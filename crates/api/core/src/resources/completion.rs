@@ -8,6 +8,7 @@ use crate::caller_id;
 use crate::config_edge::HostEnv;
 use crate::media_file::references;
 use crate::problem::Problem;
+use crate::resale;
 use crate::session::Session;
 
 pub(super) fn complete(
@@ -48,6 +49,20 @@ pub fn patched(
     check_paid_features(session, tenant, &*one)?;
     let changes = complete(session, tenant, &mut *one)?;
     Ok((one, changes))
+}
+
+/// The changes by which an operator gives a tenant a further DID, or a reseller moves one of its own.
+pub fn granted_did(
+    session: &Session,
+    tenant: &str,
+    number: &str,
+    mut body: Fields,
+) -> Result<Vec<ConfigChange>, Problem> {
+    let (id, _) = session.tenant(tenant)?;
+    let released =
+        if session.is_operator() { None } else { Some(resale::release_did(session, id, number, &mut body)?) };
+    let mut one = parse_body(Kind::Number, body, number.to_owned())?;
+    Ok(released.into_iter().chain(complete(session, tenant, &mut *one)?).collect())
 }
 
 /// Checks the prompts and the CRM templates that the changes name.
