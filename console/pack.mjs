@@ -36,8 +36,14 @@ function checkBudget() {
   const isFirst = (page) => manifest[START].dynamicImports.includes(page);
   const bytesOf = (page) => scriptBytes(["index.html", START, page]) + (isFirst(page) ? catalogueBytes : 0);
   const sizes = pages.map((page) => ({ page, bytes: bytesOf(page) }));
+  const [first, later] = [sizes.filter(({ page }) => isFirst(page)), sizes.filter(({ page }) => !isFirst(page))];
+  checkLargest("first page", first);
+  checkLargest("later part", later);
+}
+
+function checkLargest(kind, sizes) {
   const { page, bytes } = sizes.reduce((largest, size) => (size.bytes > largest.bytes ? size : largest));
-  const summary = `the largest first page, ${page}, needs ${bytes} of ${BUDGET_BYTES} bytes of compressed script`;
+  const summary = `the largest ${kind}, ${page}, needs ${bytes} of ${BUDGET_BYTES} bytes of compressed script`;
   if (bytes > BUDGET_BYTES) throw new Error(summary);
   console.log(`console: ${summary}`);
 }

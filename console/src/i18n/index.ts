@@ -1,7 +1,7 @@
 // Translation. A text is its English wording in ICU MessageFormat, which is also its key in the catalogues.
 
-import { IntlMessageFormat } from "intl-messageformat";
 import { Fragment, type ReactNode, createElement } from "react";
+import { type Message, type Values, formatterFor, parse } from "./icu";
 import { language, locale } from "./language";
 
 export { language, locale };
@@ -9,7 +9,8 @@ export { language, locale };
 const CATALOGUES = import.meta.glob<string[]>("./catalogues/*.json", { import: "default" });
 
 let catalogue: string[] = [];
-const formats = new Map<string, IntlMessageFormat>();
+const messages = new Map<string, Message>();
+const formatter = formatterFor(language);
 
 /** Must finish before any module that calls `t` is imported. If the catalogue does not load, texts stay in English. */
 export async function loadCatalogue(): Promise<void> {
@@ -25,20 +26,20 @@ function wording(text: string): string {
   return (parts.length === 1 ? catalogue[Number(parts[0])] : parts[["de", "fr", "es"].indexOf(language)]) || english;
 }
 
-function formatOf(text: string): IntlMessageFormat {
-  const format = formats.get(text) ?? new IntlMessageFormat(wording(text), language);
-  formats.set(text, format);
-  return format;
+function format(text: string, values: Values): unknown[] {
+  const message = messages.get(text) ?? parse(wording(text));
+  messages.set(text, message);
+  return formatter(message, values);
 }
 
 /** `t("Delete {name}?", { name })`, `t("{count, plural, one {# call} other {# calls}}", { count })`. */
 export function t(text: string, values?: Record<string, string | number | null | undefined>): string {
-  return values ? String(formatOf(text).format(values)) : wording(text);
+  return values ? format(text, values).join("") : wording(text);
 }
 
 /** A text with elements: `rich("Open the <link>shop</link>.", { link: (text) => <a href="/shop">{text}</a> })`. */
 export function rich(text: string, values: Record<string, ReactNode | ((text: ReactNode) => ReactNode)>): ReactNode {
-  return createElement(Fragment, null, ...[formatOf(text).format<ReactNode>(values)].flat());
+  return createElement(Fragment, null, ...(format(text, values) as ReactNode[]));
 }
 
 /** A label for use within a sentence. Acronyms and German nouns keep their capitals. */

@@ -1,22 +1,12 @@
 // The build puts each text's position in the catalogues before it, as in `t("12¦Save")`. A built catalogue is then a
 // list of translations without keys, which would take a third of its size.
 
-/** Few visits need these files, so they carry their own translations, and no other page pays for them. */
-const SELF_CONTAINED = `
-  i18n/server/ carriers/decks/ carriers/import/ commerce/ line-test/ customers/brand/ customers/plans/ customers/wizard/
-  customers/CustomerList dashboard/Alert dashboard/alerts signup/ sso/ webhooks/ shop/ports/ microsoft/ privacy/
-  crm/connections/ system/settings/ sms/ pbx/hours/ pbx/codes/FeatureCodesPage pbx/extensions/BulkChange
-  calls/refusals pbx/AllowedNetworks pbx/phones/MobileApp pbx/phones/Lines pbx/codes/features phone-tests/
-  shell/purposes/ shell/tasks/ shell/SettingsPage customers/contract/ customers/settings/
-  customers/InvoiceNowButton customers/page/reversal shop/terms customers/InvoiceTable shop/billing/InvoiceActions
-  shop/billing/DirectDebit legal/ recorders/ certificates/ queue-reports/ trash/
-`
-  .trim()
-  .split(/\s+/);
+/** The files that most visits load, and the kinds of call-flow steps, which several large pages show. */
+const SHARED = /^(api|kit|i18n|shell|flows\/model)\/|\/routes\.ts$/;
+const ON_DEMAND = /^(i18n\/server\/|shell\/(purposes\/|tasks\/|SettingsPage))/;
 
-/** `path` is below `src`. Each visit loads the lists of routes. */
-export const isSelfContained = (path: string) =>
-  !path.endsWith("routes.ts") && SELF_CONTAINED.some((start) => path.startsWith(start));
+/** Whether a file carries its own translations, so that no other page pays for them. `path` is below `src`. */
+export const isSelfContained = (path: string): boolean => !SHARED.test(path) || ON_DEMAND.test(path);
 
 const STRING = String.raw`"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'`;
 /** A call of `t` or `rich`, up to the end of its text: a string literal, or a sum of them. */
