@@ -65,5 +65,11 @@ export async function openPage(page: Page, name: string) {
   await page.getByRole("main").getByRole("link", { name, exact: true }).click();
 }
 
+/** Opens a tab of "Calls" or "Reports". */
+export async function openTab(page: Page, hub: string, name: string): Promise<void> {
+  await openPage(page, hub);
+  await page.getByRole("main").getByRole("navigation", { name: hub }).getByRole("link", { name }).click();
+}
+
 /** A phone number as the console shows it. */
 export const phoneText = (number: string) => parsePhoneNumberFromString(number)?.formatInternational() ?? number;

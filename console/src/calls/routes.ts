@@ -4,11 +4,18 @@ import type { PageRoute } from "../shell/route";
 
 const records = {
   load: () => import("./records/CallRecords"),
-  nav: { group: "calls", label: t("Call records"), icon: List, order: 10 },
+  nav: { group: "calls", hub: "calls", label: t("Call records"), icon: List, order: 20 },
 } as const;
 const live = {
   load: () => import("./LiveCalls"),
-  nav: { group: "calls", label: t("Live calls"), icon: PhoneCall, order: 20, when: ({ role }) => role !== "user" },
+  nav: {
+    group: "calls",
+    hub: "calls",
+    label: t("Live calls"),
+    icon: PhoneCall,
+    order: 25,
+    when: ({ role }) => role !== "user",
+  },
 } satisfies Partial<PageRoute>;
 const registrations = {
   load: () => import("./Registrations"),
@@ -25,7 +32,7 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/history",
     needs: "GET /v1/tenants/{tenant}/interactions",
     load: () => import("./history/CallHistory"),
-    nav: { group: "calls", label: t("Call history"), icon: History, order: 5 },
+    nav: { group: "calls", hub: "calls", label: t("Call history"), icon: History, order: 5 },
   },
   {
     path: "/t/:tenant/history/:id",
@@ -36,7 +43,7 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/missed-calls",
     needs: "GET /v1/tenants/{tenant}/reports/missed-calls",
     load: () => import("./history/MissedCalls"),
-    nav: { group: "calls", label: t("Missed calls"), icon: PhoneMissed, order: 46 },
+    nav: { group: "calls", hub: "reports", label: t("Missed calls"), icon: PhoneMissed, order: 46 },
   },
   { path: "/t/:tenant/cdrs", needs: "GET /v1/tenants/{tenant}/cdrs", ...records },
   { path: "/t/:tenant/calls/:id", needs: "GET /v1/tenants/{tenant}/cdrs", ...call },

@@ -30,6 +30,6 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/usage",
     needs: "GET /v1/tenants/{tenant}/reports/traffic",
     load: reports,
-    nav: { group: "calls", label: t("Usage"), icon: ChartColumn, order: 45 },
+    nav: { group: "calls", hub: "reports", label: t("Usage"), icon: ChartColumn, order: 45 },
   },
 ];

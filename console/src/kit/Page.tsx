@@ -7,6 +7,7 @@ import { SessionContext } from "../api/session";
 import { t } from "../i18n";
 import { useCanOpen } from "./canOpen";
 import { type HistoryOf, HistorySection } from "./HistorySection";
+import { HubContext, HubTabs } from "./hub";
 import { FailedReads } from "./states";
 
 interface PageProps {
@@ -25,11 +26,13 @@ interface PageProps {
 }
 
 const MAX_WIDTH = { narrow: 820, normal: 1280, full: undefined };
+/** A hub's tabs stay in place, whether or not a tab has a button beside the title. */
+const BUTTON_HEIGHT = 36;
 
 export function Page(props: PageProps) {
   const { title, description, breadcrumbs, badge, actions, width = "normal", history, children } = props;
   const brand = useContext(SessionContext)?.brand?.name;
-  const canOpen = useCanOpen();
+  const [canOpen, hub] = [useCanOpen(), useContext(HubContext)];
   const trail = breadcrumbs?.filter(({ href }) => canOpen(href)) ?? [];
   useDocumentTitle(brand ? `${title} · ${brand}` : title);
   return (
@@ -48,14 +51,16 @@ export function Page(props: PageProps) {
         )}
         <Group justify="space-between" align="flex-start" gap="sm">
           <Stack gap={4} flex="1 1 280px" miw={0}>
-            <Group gap="sm">
-              <Title order={1}>{title}</Title>
+            <Group gap="sm" mih={hub && BUTTON_HEIGHT}>
+              <Title order={1}>{hub?.label ?? title}</Title>
               {badge}
             </Group>
-            {description && <Description>{description}</Description>}
+            {description && !hub && <Description>{description}</Description>}
           </Stack>
           {actions && <Group gap="xs">{actions}</Group>}
         </Group>
+        {hub && <HubTabs {...hub} />}
+        {hub && <Description>{description}</Description>}
       </div>
       <FailedReads />
       {children}

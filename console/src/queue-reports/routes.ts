@@ -7,7 +7,7 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/queue-reports",
     needs: "GET /v1/tenants/{tenant}/reports/queues",
     load: () => import("./QueueReports"),
-    nav: { group: "desk", label: t("Queue reports"), icon: ChartColumn, order: 25, feature: "queue" },
+    nav: { group: "calls", hub: "reports", label: t("Queue reports"), icon: ChartColumn, order: 47, feature: "queue" },
   },
   {
     path: "/t/:tenant/queue-reports/calls",

@@ -5,9 +5,11 @@ import { Link, Redirect, Route, Switch, useLocation } from "wouter";
 import { reloadAtLiveNode, useSession } from "../api";
 import { tenantOfPath } from "../api/session";
 import { t } from "../i18n";
+import { HubContext } from "../kit/hub";
 import { Page } from "../kit/Page";
 import { EmptyState, Loading } from "../kit/states";
 import { ErrorBoundary } from "./ErrorBoundary";
+import { useMenu } from "./menu";
 import { movedPath } from "./redirects";
 import { PAGES, isAllowed, landingPath } from "./registry";
 import { useIsTenantMissing } from "./useIsTenantMissing";
@@ -40,10 +42,11 @@ function Unavailable({ exists }: { exists: boolean }) {
   );
 }
 
-/** The page for the current path. It remounts when the path changes. */
-export function Pages() {
+/** The page for the current path. It remounts when the path changes. `tenant` is that of the menu. */
+export function Pages({ tenant }: { tenant?: string }) {
   const session = useSession();
   const [path] = useLocation();
+  const hub = useMenu(tenant).daily.find(({ tabs }) => tabs?.some(({ href }) => href === path));
   if (useIsTenantMissing(tenantOfPath(path))) return <Unavailable exists={false} />;
   const allowed = PAGES.filter((page) => isAllowed(page, session, tenantOfPath(path)));
   return (
@@ -52,7 +55,9 @@ export function Pages() {
         <Switch>
           {allowed.map(({ path, Component }) => (
             <Route key={path} path={path}>
-              <Component />
+              <HubContext value={hub}>
+                <Component />
+              </HubContext>
             </Route>
           ))}
           {PAGES.map(({ path }) => (

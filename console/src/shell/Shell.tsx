@@ -81,7 +81,7 @@ function Layout() {
         <Suspense>
           {session.phone && session.tenant && <Workplace tenant={session.tenant} extension={session.phone.extension} />}
         </Suspense>
-        <Pages />
+        <Pages tenant={tenant} />
         <Suspense>{session.phone && session.tenant && <ScreenPops tenant={session.tenant} />}</Suspense>
       </AppShell.Main>
     </AppShell>

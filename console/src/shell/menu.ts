@@ -3,6 +3,7 @@
 import { type Session, useGet, useMay, useSession } from "../api";
 import { t } from "../i18n";
 import { tenantPath } from "../kit/hooks";
+import { foldHubs } from "./hubs";
 import { type NavEntry, navEntries } from "./registry";
 
 /** The page that lists the entries which are not in the sidebar. */
@@ -10,28 +11,27 @@ export const settingsPage = (tenant?: string) =>
   tenant ? { href: tenantPath(tenant, "all-settings"), label: t("Settings") } : { href: "/more", label: t("More") };
 
 const SET_UP = ["", "extensions", "numbers", "ring-groups", "hours"];
-const SUPPORT = [...SET_UP, "history", "cdrs", "live-calls", "recordings", "registrations", "billing", "orders"];
-const DESK = ["reception", "voicemail", "chat", "history", "recordings"];
-const QUEUES = ["wallboard", "queue-reports", "queues"];
+const SUPPORT = [...SET_UP, "recordings", "registrations", "billing", "orders"];
+const DESK = ["reception", "voicemail", "chat", "recordings"];
+const QUEUES = ["wallboard", "queues"];
 
-/** The pages of each role's daily work, by their path below the tenant. All other entries go under "Settings". */
+/** The pages of each role's daily work, by their path below the tenant. Hubs are daily work for all. */
 const DAILY: Record<Session["role"], string[]> = {
   operator: SUPPORT,
   reseller: SUPPORT,
   tenant_admin: [...SET_UP, ...DESK, "billing", "shop"],
-  supervisor: [...DESK, ...QUEUES, "call-handling", "phone-book", "live-calls", "missed-calls", "usage"],
+  supervisor: [...DESK, ...QUEUES, "call-handling", "phone-book"],
   user: ["start", ...DESK, "wallboard", "call-handling", "phone-book", "sms", "scheduled-calls"],
 };
 
 /** The provider's pages of an operator's daily work. Only a demo has the last. */
 const PROVIDER_DAILY = [
   ...["/", "/reports", "/alerts", "/customers", "/invoices", "/orders", "/shipments", "/port-orders", "/trunks"],
-  ...["/rate-decks", "/cdrs", "/live-calls", "/registrations", "/cluster", "/changes", "/demo"],
+  ...["/rate-decks", "/registrations", "/cluster", "/changes", "/demo"],
 ];
 
 const COMPLIANCE_DAILY = [
   "/customers",
-  "/cdrs",
   "/caller-screening",
   "/disclosure",
   "/legal-holds",
@@ -39,7 +39,8 @@ const COMPLIANCE_DAILY = [
   "/number-holders",
 ];
 
-function isDaily({ href }: NavEntry, { role, limitedTo }: Session, tenant?: string): boolean {
+function isDaily({ href, hub }: NavEntry, { role, limitedTo }: Session, tenant?: string): boolean {
+  if (hub) return true;
   if (tenant) return DAILY[role].includes(href.split("/")[3] ?? "");
   if (limitedTo === "compliance") return COMPLIANCE_DAILY.includes(href);
   // The menus of resellers and of billing staff are short.
@@ -80,5 +81,5 @@ export function useMenu(tenant?: string): Menu {
     if (entry.feature && missing.includes(entry.feature)) menu.unpaid.push(entry);
     else menu[isDaily(entry, session, tenant) ? "daily" : "settings"].push(entry);
   }
-  return menu;
+  return { ...menu, daily: foldHubs(menu.daily) };
 }

@@ -36,7 +36,11 @@ const GROUP_LABELS: Record<NavGroup, string> = {
   system: t("System"),
 };
 
-export type NavEntry = NonNullable<PageRoute["nav"]> & { href: string };
+export type NavEntry = NonNullable<PageRoute["nav"]> & {
+  href: string;
+  /** The pages of a hub. */
+  tabs?: NavEntry[];
+};
 
 /** The menu's entries: those of `tenant`, or the provider's. */
 export function navEntries(session: Session, tenant?: string): NavEntry[] {
@@ -62,7 +66,8 @@ export function navGroups(session: Session, tenant?: string, entries = navEntrie
 /** The entry for `path`, or for the list that `path` is a detail page of. */
 export function activeEntry(entries: NavEntry[], path: string): NavEntry | undefined {
   const isParent = ({ href }: NavEntry) => path.startsWith(`${href}/`) && !/^\/t\/[^/]+$/.test(href);
-  return entries.find(({ href }) => href === path) ?? entries.find(isParent);
+  const find = (test: (page: NavEntry) => boolean) => entries.find((entry) => (entry.tabs ?? [entry]).some(test));
+  return find(({ href }) => href === path) ?? find(isParent);
 }
 
 /** Where `/` leads for a role without a dashboard. */

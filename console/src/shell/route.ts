@@ -31,6 +31,8 @@ export interface PageRoute {
     group: NavGroup;
     label: string;
     icon: LucideIcon;
+    /** Makes the page a tab of this entry of the sidebar, in place of an entry of its own. */
+    hub?: "calls" | "reports";
     /** The position in the group, lowest first. The default is 50. */
     order?: number;
     /** Hides the entry from some users who may still open the page. */

@@ -25,6 +25,7 @@ import { formatPhone } from "../kit/format";
 import { tenantPath } from "../kit/hooks";
 import { useName, useTenantNames } from "../kit/names";
 import { matchesSearch, withoutGrouping } from "../kit/search";
+import { HUBS } from "./hubs";
 import { useMenu } from "./menu";
 import { navEntries } from "./registry";
 
@@ -68,7 +69,7 @@ function matchingPages(session: Session, text: string, tenant?: string): SearchR
   const scopes = new Set([tenant, ...(isProvider(session) ? [undefined] : [])]);
   return [...scopes]
     .flatMap((scope) => navEntries(session, scope).map((entry) => ({ ...entry, kind: t("Page"), detail: scope })))
-    .filter(({ label }) => text !== "" && matchesSearch(label, text));
+    .filter(({ label, hub }) => text !== "" && matchesSearch(hub ? `${HUBS[hub].label}: ${label}` : label, text));
 }
 
 /** A search of the call records, if the text looks like a phone number. A provider searches all of its customers. */

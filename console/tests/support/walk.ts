@@ -41,6 +41,7 @@ export async function walk(page: Page, inspect: Inspect, further = ["/account"])
     await open(page, path);
     await settled(page);
     const [detail] = await hrefs(page, "main a.row-link");
+    for (const tab of await hrefs(page, "main .hub-tabs a")) for (const set of [paths, lists]) set.add(tab);
     if (detail && lists.has(path)) paths.add(detail);
     faults.push(...(await inspectTabs(page, inspect)));
   }

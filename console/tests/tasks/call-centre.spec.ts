@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import type { Locator, Page } from "@playwright/test";
-import { SIP_PASSWORD, type Schemas, choose, expect, openPage, phoneText } from "../fixtures.ts";
+import { SIP_PASSWORD, type Schemas, choose, expect, openTab, phoneText } from "../fixtures.ts";
 import { api } from "../support/cluster.ts";
 import { type Practice, test } from "../support/practice.ts";
 import { inspect } from "../support/shot.ts";
@@ -90,7 +90,7 @@ test("an agent works by keyboard, and the supervisor's report has the day", asyn
 
   const supervisor = await logIn("supervisor", { tenant });
   await test.step("the report counts both calls, and is exported and mailed", async () => {
-    await openPage(page, "Queue reports");
+    await openTab(page, "Reports", "Queue reports");
     const totals = { Offered: "2", Answered: "1", Abandoned: "1", "Service level": "50%", Score: "4" };
     for (const [name, value] of Object.entries(totals)) await expect(group(page, name)).toContainText(name + value);
     const [file] = await Promise.all([page.waitForEvent("download"), button(page, "Export CSV").click()]);
@@ -205,7 +205,7 @@ test("a supervisor cannot hang up another queue's call, which the usage counts",
   await carrier.hangUp(call);
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/history` });
   await expect(page.getByRole("row", { name: phoneText(CALLER) })).toBeVisible();
-  await openPage(page, "Usage");
+  await openTab(page, "Reports", "Usage");
   const cellsOf = (name: string) => page.getByRole("row", { name }).getByRole("cell");
   await choose(page, "Group by", "Dialled number");
   await expect(cellsOf(phoneText(dids.main))).toContainText([/^1$/, /^1$/]);

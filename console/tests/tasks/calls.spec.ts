@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { Page } from "@playwright/test";
-import { SIP_PASSWORD, type Schemas, TANDEM_URL, choose, expect, openPage, phoneText, test, unique } from "../fixtures";
+import { SIP_PASSWORD, type Schemas, TANDEM_URL, choose, expect, openTab, phoneText, test, unique } from "../fixtures";
 import { placeCall, startCarrier } from "../support/sipPeers.ts";
 
 const uniqueNumber = () => `+3545${String(Math.random()).slice(2, 8)}`;
@@ -67,7 +67,7 @@ test("an administrator exports last week's calls of one extension", async ({ pag
   await dial(tenant, "102", "103");
   await dial(tenant, "103", "101");
   await logIn("tenant_admin", { tenant });
-  await openPage(page, "Call records");
+  await openTab(page, "Calls", "Call records");
   const rows = page.getByRole("row", { name: "Phone not registered" });
   await expect(rows).toHaveCount(3);
 

@@ -160,7 +160,7 @@ test("a user returns a missed call from the start page and from the history", as
   await page.getByRole("button", { name: "Keypad" }).click();
   await ann.press("Close phone");
   await page.getByRole("link", { name: "All calls" }).click();
-  await expect(page.getByRole("heading", { name: "Call history" })).toBeVisible();
+  await expect(page.getByRole("link", { name: "Call history" })).toHaveAttribute("aria-current", "page");
   await callBack();
 });
 

@@ -1,4 +1,4 @@
-import { SIP_PASSWORD, TANDEM_URL, choose, expect, test } from "../fixtures";
+import { SIP_PASSWORD, TANDEM_URL, choose, expect, openPage, openTab, test } from "../fixtures";
 import { pageFaults, settled } from "../support/inspect.ts";
 import { placeCall } from "../support/sipPeers.ts";
 
@@ -20,7 +20,7 @@ test("a missed call to a ring group is one row, with its legs and its timeline",
   await placeCall({ node, domain: `${tenant}.example.com`, number: "101", password: SIP_PASSWORD }, "610");
 
   await logIn("tenant_admin", { tenant });
-  await page.getByRole("link", { name: "Call history" }).click();
+  await openPage(page, "Calls");
   const row = page.getByRole("row", { name: "Ann" });
   await expect(row).toHaveText([/610.*Missed/]);
   await choose(page, "Outcome", "Answered");
@@ -39,7 +39,7 @@ test("a missed call to a ring group is one row, with its legs and its timeline",
 
 test("a supervisor goes from the missed calls of a number to those that need a callback", async ({ page, logIn }) => {
   await logIn("supervisor", { tenant: "acme" });
-  await page.getByRole("link", { name: "Missed calls" }).click();
+  await openTab(page, "Reports", "Missed calls");
   await expect(page.getByRole("table", { name: "By hour" })).toContainText(/\d\d:00/);
   await settled(page);
   expect(await pageFaults(page)).toEqual([]);
@@ -51,4 +51,23 @@ test("a supervisor goes from the missed calls of a number to those that need a c
   await choose(page, "Callback", "Not called back");
   await expect(rows.first()).toContainText("Not called back");
   await expect(rows.filter({ hasNotText: "Not called back" })).toHaveCount(0);
+});
+
+test("the pages of calls are tabs of two entries, and keep their addresses", async ({ page, logIn }) => {
+  const sidebar = page.getByRole("navigation", { name: "Main" });
+  const tabsOf = (name: string) => page.getByRole("main").getByRole("navigation", { name }).getByRole("link");
+  await logIn("tenant_admin", { tenant: "acme", path: "/t/acme/cdrs" });
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Calls");
+  await expect(tabsOf("Calls")).toHaveText(["Call history", "Call records", "Live calls"]);
+  await expect(sidebar.getByRole("link", { name: "Calls", exact: true })).toHaveAttribute("aria-current", "page");
+
+  await openPage(page, "Reports");
+  await expect(tabsOf("Reports")).toHaveText(["Usage", "Missed calls", "Queue reports"]);
+  await choose(page, "Period", "7 days");
+  await tabsOf("Reports").getByText("Missed calls").click();
+  await expect(page).toHaveURL("/t/acme/missed-calls?period=7d");
+
+  await logIn("user", { tenant: "acme", extension: "101", path: "/t/acme/history" });
+  await expect(tabsOf("Calls")).toHaveText(["Call history", "Call records"]);
+  await expect(sidebar.getByRole("link", { name: "Reports" })).toBeHidden();
 });
