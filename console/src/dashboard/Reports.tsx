@@ -24,6 +24,11 @@ export default function Reports() {
   const by = offered.find((one) => one === chosen) ?? "day";
   const countable = isUsage ? COUNTED : [];
   const counted = countable.find(({ value }) => value === chosen);
+  const dimensions = offered.map((value) => ({ value, label: DIMENSIONS[value].label }));
+  const usageGroupings = [
+    { group: t("Attempts"), items: dimensions },
+    { group: t("Calls"), items: [...countable] },
+  ];
   const period = usePeriod();
   const scope = isUsage ? { tenant } : { customer, trunk, direction };
   const traffic = useTraffic(period.step, period, scope);
@@ -45,7 +50,7 @@ export default function Reports() {
           label={t("Group by")}
           w={160}
           allowDeselect={false}
-          data={[...offered.map((value) => ({ value, label: DIMENSIONS[value].label })), ...countable]}
+          data={isUsage ? usageGroupings : dimensions}
           value={counted?.value ?? by}
           onChange={(next) => setUrlParams({ by: next, sort: null })}
         />

@@ -20,12 +20,15 @@ function MarginHint({ rows }: { rows: TrafficRow[] }) {
     : t("Call revenue less cost");
 }
 
+const answeredHint = (count?: number): string | undefined =>
+  count === undefined ? undefined : t("{answered} answered", { answered: formatNumber(count) });
+
 interface Props {
   rows: TrafficRow[];
   /** Without them, the revenue is only that of calls. */
   sales?: SalesRow[];
   isUsage?: boolean;
-  /** The calls as the call history counts them. Without them, the attempts are shown. */
+  /** The calls as the call history counts them. They are missing while they load, and for too long a period. */
   outcomes?: RowOf<"/v1/tenants/{tenant}/reports/outcomes">[];
 }
 
@@ -36,12 +39,15 @@ export function TrafficStats({ rows, sales, isUsage, outcomes }: Props) {
   const revenueLabel = sales ? t("Revenue") : t("Call revenue");
   return (
     <StatGrid>
+      {isUsage && (
+        <Stat label={t("Calls")} value={formatNumber(counted("calls"))} hint={answeredHint(counted("answered"))} />
+      )}
       <Stat
-        label={outcomes ? t("Calls") : t("Attempts")}
-        value={formatNumber(counted("calls") ?? total.attempts)}
-        hint={t("{answered} answered", { answered: formatNumber(counted("answered") ?? total.answered) })}
+        label={t("Attempts")}
+        value={formatNumber(total.attempts)}
+        hint={isUsage ? t("One for each phone or carrier that a call rings") : answeredHint(total.answered)}
       />
-      {!outcomes && <Stat label="ASR" value={formatPercent(total.asr)} hint={t("Answer-seizure ratio")} />}
+      {!isUsage && <Stat label="ASR" value={formatPercent(total.asr)} hint={t("Answer-seizure ratio")} />}
       <Stat
         label={t("Minutes")}
         value={formatNumber(total.minutes, 0)}

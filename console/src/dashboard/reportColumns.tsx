@@ -24,7 +24,7 @@ const figure = (header: string, sort: string, cell: Column<TrafficRow>["cell"], 
 export const reportColumns = (by: Dimension, isUsage: boolean): (Column<TrafficRow> | false)[] => [
   { header: DIMENSIONS[by].label, sort: "key", cell: ({ key }) => DIMENSIONS[by].name(key) },
   figure(t("Attempts"), "attempts", (row) => formatNumber(row.attempts)),
-  figure(isUsage ? t("Answered") : "ASR", "asr_percent", (row) => formatPercent(row.asr_percent)),
+  figure(isUsage ? t("Attempts answered") : "ASR", "asr_percent", (row) => formatPercent(row.asr_percent)),
   figure(isUsage ? t("Average talk time") : "ACD", "acd_s", (row) => formatDuration(row.acd_s), true),
   !isUsage && figure("PDD", "pdd_ms", (row) => formatPdd(row.pdd_ms), true),
   figure(t("Minutes"), "minutes", (row) => formatNumber(row.minutes, 0)),

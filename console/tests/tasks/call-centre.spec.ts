@@ -211,6 +211,8 @@ test("a supervisor cannot hang up another queue's call, which the usage counts",
   await expect(cellsOf(phoneText(dids.main))).toContainText([/^1$/, /^1$/]);
   await choose(page, "Group by", "Extension");
   await expect(cellsOf("Ann")).toContainText(["Inbound", /^1$/, /^1$/]);
+  for (const name of ["Calls", "Attempts"])
+    await expect(page.getByRole("main").getByRole("group", { name, exact: true })).toBeVisible();
   await inspect(page, "usage");
 });
 
