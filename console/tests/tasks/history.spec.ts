@@ -71,3 +71,14 @@ test("the pages of calls are tabs of two entries, and keep their addresses", asy
   await expect(tabsOf("Calls")).toHaveText(["Call history", "Call records"]);
   await expect(sidebar.getByRole("link", { name: "Reports" })).toBeHidden();
 });
+
+test("a phone's screen shows several calls, and the filters on request", async ({ page, logIn }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await logIn("tenant_admin", { tenant: "acme", path: "/t/acme/history" });
+  await expect(page.getByRole("table", { name: "Call history" }).getByRole("link").nth(4)).toBeInViewport({ ratio: 1 });
+  expect(await pageFaults(page)).toEqual([]);
+  await expect(page.getByRole("button", { name: "Export CSV" })).toBeHidden();
+  await page.getByRole("button", { name: "Filters", exact: true }).click();
+  await choose(page, "Outcome", "Answered");
+  await expect(page).toHaveURL(/outcome=answered/);
+});

@@ -10,6 +10,7 @@ import { BlockButton } from "../../pbx/blocklist/BlockButton";
 import { Callee, Party, StartTime } from "../display";
 import { PeriodFilter, useRecordQuery } from "../records/RecordFilters";
 import { CallBackButton } from "./CallBackButton";
+import { CallSummary } from "./CallSummary";
 import { type Interaction, Result } from "./display";
 
 const options = (...values: string[]) => values.map((value) => ({ value, label: humanize(value) }));
@@ -129,6 +130,7 @@ export default function CallHistory() {
         filters={FILTERS}
         toolbar={toolbar}
         columns={COLUMNS}
+        summary={(call) => <CallSummary call={call} />}
         csv={CSV_FIELDS}
         rowKey={(call) => call.id}
         rowHref={(call) => tenantPath(tenant, "history", call.id)}

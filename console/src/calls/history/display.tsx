@@ -35,10 +35,14 @@ export function callbackText({ called_back: isCalledBack, callback }: Interactio
   return callback.answered ? t("Called back by {by}", { by }) : t("Called back by {by}, no answer", { by });
 }
 
-/** The outcome, above the party that answered or the callback. */
-export function Result({ call }: { call: Interaction }) {
+/** The party that answered, or the callback. */
+export function resultDetail(call: Interaction): string | undefined {
   const party = call.direction !== "outbound" || call.answered_by !== call.dialled ? call.answered_by : undefined;
-  const detail = party ? t("by {party}", { party: partyText(party, call.answered_by_name) }) : callbackText(call);
+  return party ? t("by {party}", { party: partyText(party, call.answered_by_name) }) : callbackText(call);
+}
+
+export function Result({ call }: { call: Interaction }) {
+  const detail = resultDetail(call);
   return (
     <Stack gap={2} align="flex-start">
       <OutcomeBadge call={call} />{" "}

@@ -1,7 +1,7 @@
 import { Box, Button, Card, Group, Select, Text, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { Download, Search, SearchX } from "lucide-react";
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { useSearch } from "wouter";
 import { type ListPath, type Query, type ReadOptions, type RowOf, apiUrl, download, useTenant } from "../../api";
 import { t, uncapitalize } from "../../i18n";
@@ -53,6 +53,7 @@ function listQuery<Row>({ query, filters = [] }: TableProps<Row>, chosen: (name:
 export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
   const { url, label, empty, search, filters = [], toolbar, csv, fullCsv, id, pageSize = 50 } = props;
   useSearch();
+  const [showsFilters, setShowsFilters] = useState(!props.summary || location.search !== "");
   const key = (name: string) => (id ? `${id}.${name}` : name);
   const chosen = (name: string) => new URLSearchParams(location.search).get(key(name)) ?? "";
   const choose = (name: string, value: string | null) => setUrlParams({ [key(name)]: value });
@@ -78,7 +79,7 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
   return (
     <Card padding={0} className="table-card" aria-busy={query.isPlaceholderData}>
       {!isUnused && (search !== false || filters.length > 0 || toolbar || csv !== false) && (
-        <Group className="table-toolbar" gap="xs" align="flex-start">
+        <Group className="table-toolbar" gap="xs" align="flex-start" data-folded={!showsFilters || undefined}>
           <Group gap="xs" align="flex-end" flex="1 1 320px" miw={0}>
             {search !== false && (
               <TextInput
@@ -91,6 +92,16 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
                 value={chosen("q")}
                 onChange={(event) => choose("q", event.currentTarget.value)}
               />
+            )}
+            {props.summary && (
+              <Button
+                className="fold-filters"
+                variant="default"
+                aria-expanded={showsFilters}
+                onClick={() => setShowsFilters(!showsFilters)}
+              >
+                {t("Filters")}
+              </Button>
             )}
             {filters.map(({ field, label, options }) => (
               <Select

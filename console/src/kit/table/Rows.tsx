@@ -1,8 +1,9 @@
 import { Anchor, Table, UnstyledButton, VisuallyHidden } from "@mantine/core";
+import { useMediaQuery } from "@mantine/hooks";
 import { ArrowDown, ArrowUp, ChevronsUpDown } from "lucide-react";
 import type { MouseEvent, ReactNode } from "react";
 import { Link } from "wouter";
-import { t } from "../../i18n";
+import { t, verbatim } from "../../i18n";
 import { useCanOpen } from "../canOpen";
 import { orDash } from "../display";
 import { NO_VALUE } from "../format";
@@ -28,7 +29,12 @@ export interface RowsProps<Row> {
   rowHref?: (row: Row) => string | undefined;
   /** Opens the row in a dialog. The first cell becomes the button. */
   onRowClick?: (row: Row) => void;
+  /** On a phone, takes the place of all columns but the buttons. A list with it also folds its filters away there. */
+  summary?: (row: Row) => ReactNode;
 }
+
+/** As in table.css. */
+const PHONE = verbatim("(max-width: 39.99em)");
 
 interface Sorting {
   sort?: string;
@@ -111,7 +117,9 @@ function BodyRow<Row>({
 /** The table itself. On a phone each row becomes a block of labelled values. */
 export function Rows<Row>({ rows, sort, onSort, ...props }: RowsProps<Row> & Sorting & { rows: Row[] }) {
   const { label, rowKey, rowHref, onRowClick } = props;
-  const columns = props.columns.filter((column) => column !== false);
+  const summary = useMediaQuery(PHONE, false, { getInitialValueInEffect: false }) ? props.summary : undefined;
+  const all = props.columns.filter((column) => column !== false);
+  const columns = summary ? [{ header: label, cell: summary }, ...all.filter(({ header }) => !header)] : all;
   const canOpen = useCanOpen();
   const hrefOf = (row: Row) => {
     const href = rowHref?.(row);
@@ -119,7 +127,7 @@ export function Rows<Row>({ rows, sort, onSort, ...props }: RowsProps<Row> & Sor
   };
   return (
     <div className="table-scroll" tabIndex={0} role="group" aria-label={t("{label} table", { label })}>
-      <Table className="data-table" aria-label={label}>
+      <Table className="data-table" aria-label={label} data-summary={summary && true}>
         <Table.Thead>
           <Table.Tr>
             {columns.map((column, index) => (
