@@ -6,6 +6,7 @@ import { BoundGreeting, BranchFields } from "../routing/BranchFields";
 import { FlowPage, type FlowProps } from "../routing/flowViews";
 import { RoutedForm, useRoutedForm } from "../routing/RoutedPage";
 import { type Choice, KEYS, MENU, type Menu, branchOf, inKeypadOrder, readMenu, writeMenu } from "./menu";
+import { MenuChoice } from "./MenuChoice";
 
 const newChoice = (key: string): Choice => ({ key, branch: { action: "extension" } });
 /** A choice exists only with a next step, so its "Hang up" is a step too. */
@@ -94,5 +95,14 @@ function MenuForm(saved: FlowProps) {
 }
 
 export default function MenuPage() {
-  return <FlowPage type={MENU}>{(saved) => <MenuForm {...saved} />}</FlowPage>;
+  return (
+    <FlowPage type={MENU}>
+      {(saved) => (
+        <>
+          <MenuChoice {...saved} />
+          <MenuForm key={saved.step} {...saved} />
+        </>
+      )}
+    </FlowPage>
+  );
 }

@@ -15,7 +15,7 @@ import {
   Section,
   TextField,
 } from "../../kit";
-import { tenantPath, useForm, useNavigate, useParam } from "../../kit";
+import { tenantPath, useForm, useNavigate, useParam, useUrlState } from "../../kit";
 import { NEW, toDisplayName, toKey } from "../names";
 import { join } from "./destination";
 import { createWithNumber, deleteWithNumbers, identityErrors } from "./numbers";
@@ -42,6 +42,11 @@ export interface Routed {
 /** The name in the page's path, or undefined on the page that creates a resource. */
 export function useSavedName(): string | undefined {
   return useParam("name") || undefined;
+}
+
+/** The call flow's step that the page's URL names. */
+export function useEditedStep(): string | undefined {
+  return useUrlState("step")[0] || undefined;
 }
 
 /** The display name of the saved resource, which the page loads anyway. Without one, it is the key. */
@@ -116,10 +121,10 @@ interface Options<Values> {
 
 export function useRoutedForm<Values extends object>(type: Routed, { initial, validate, toBody }: Options<Values>) {
   const [tenant, saved, navigate] = [useTenant(), useSavedName(), useNavigate()];
-  const label = useSavedLabel(type);
+  const [label, step] = [useSavedLabel(type), useEditedStep()];
   return useForm<Values & { name?: string; number?: string }, string>({
     initial: { ...initial, name: label },
-    draft: `${type.page}/${tenant}/${saved ?? NEW}`,
+    draft: [type.page, tenant, saved ?? NEW, step].filter(Boolean).join("/"),
     validate: (values) => ({
       ...(!saved && identityErrors({ name: toKey(values.name), number: values.number })),
       ...validate?.(values),

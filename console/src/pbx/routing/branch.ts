@@ -87,7 +87,8 @@ function toStep({ action, target = "", greeting }: Branch, before?: Step): Step 
   return steps[action];
 }
 
-function reachable({ start = "", steps = {} }: Flow): Set<string> {
+/** The steps that a call can reach, nearest first. */
+export function reachable({ start = "", steps = {} }: Flow): Set<string> {
   const found = new Set([start]);
   for (const name of found) Object.values(steps[name]?.then ?? {}).forEach((next) => found.add(next));
   return found;

@@ -17,17 +17,19 @@ import {
 import { formatPhone, tenantPath, useUrlState } from "../../kit";
 import type { Flow } from "./destination";
 import { numbersOf, useNumbers } from "./numbers";
-import { type Routed, RoutedPage, useSavedName } from "./RoutedPage";
+import { type Routed, RoutedPage, useEditedStep, useSavedName } from "./RoutedPage";
 
 export interface FlowType extends Routed {
-  /** Whether a flow has this type's shape. */
-  matches: (flow: Flow) => boolean;
+  /** Whether a flow has this type's shape, or its `step` has. */
+  matches: (flow: Flow, step?: string) => boolean;
   blank: Flow;
 }
 
 export interface FlowProps {
   flow: Flow;
   numbers: Schemas["Number"][];
+  /** The step to edit, if it is not the flow's first of its kind. */
+  step?: string;
 }
 
 export function FlowPage({ type, children }: { type: FlowType; children: (props: FlowProps) => ReactNode }) {
@@ -36,10 +38,10 @@ export function FlowPage({ type, children }: { type: FlowType; children: (props:
     path: { tenant, key: name ?? "" },
     enabled: Boolean(name),
   });
-  const numbers = useNumbers();
+  const [numbers, step] = [useNumbers(), useEditedStep()];
   const show = (flow: Flow) =>
-    type.matches(flow) ? (
-      <Loaded query={numbers}>{(all) => children({ flow, numbers: all })}</Loaded>
+    type.matches(flow, step) ? (
+      <Loaded query={numbers}>{(all) => children({ flow, numbers: all, step })}</Loaded>
     ) : (
       <EmptyState
         icon={Workflow}
@@ -102,5 +104,5 @@ export function FlowTable({ type, columns, empty }: TableProps) {
       empty={all.length > 0 ? { icon: SearchX, title: t("No matches") } : empty}
     />
   );
-  return <Loaded query={flows}>{(all) => table(all.filter(type.matches))}</Loaded>;
+  return <Loaded query={flows}>{(all) => table(all.filter((flow) => type.matches(flow)))}</Loaded>;
 }
