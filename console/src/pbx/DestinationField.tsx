@@ -29,7 +29,7 @@ function useOptions(tenant: string) {
   const extensions = useAll("/v1/tenants/{tenant}/extensions", read);
   const named = (kind: string, { name = "", display_name }: { name?: string; display_name?: string | null }) => ({
     value: `${kind}:${name}`,
-    label: `${describe(tenant, join(kind, name), flows.data).noun} ${display_name || name}`,
+    label: `${describe(tenant, join(kind, name), flows.data, rooms.data).noun} ${display_name || name}`,
   });
   const routes = [
     ...(flows.data ?? []).map((flow) => named("flow", flow)),

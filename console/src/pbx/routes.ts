@@ -7,6 +7,7 @@ import {
   Hash,
   Headset,
   Inbox,
+  Megaphone,
   Music,
   Phone,
   Presentation,
@@ -74,6 +75,11 @@ export const routes: PageRoute[] = [
     ...entry(23, t("Conferences"), Presentation, isStaff, "room"),
   },
   ...named("conferences", "rooms", () => import("./conferences/ConferencePage")),
+  {
+    ...page("paging-groups", "GET /v1/tenants/{tenant}/rooms", () => import("./paging/PagingList")),
+    ...entry(23, t("Paging groups"), Megaphone, isStaff, "room"),
+  },
+  ...named("paging-groups", "rooms", () => import("./paging/PagingPage")),
   {
     ...page("hours", "GET /v1/tenants/{tenant}/flows", () => import("./hours/HoursList")),
     ...entry(24, t("Business hours"), Clock, isAdministrator, "schedule"),

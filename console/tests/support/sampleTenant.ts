@@ -26,6 +26,7 @@ export async function makeSampleTenant() {
   const resources = {
     "queues/support": { agents: ["101"] },
     "rooms/board": {},
+    "rooms/hall": { pages: true, calls: ["102"] },
     "flows/front-desk": { start: "goodbye", steps: { goodbye: { hangup: {} } } },
     [`numbers/+1555${digits}`]: { to: { extension: "101" } },
     [`devices/001565${name.slice(-6)}`]: { vendor: "yealink", model: "t54w", extension: "101" },

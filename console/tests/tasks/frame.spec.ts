@@ -147,7 +147,7 @@ test("a question opens the form that answers it, if the role may open it", async
   await expect(page).toHaveURL(`/t/${tenant}/ring-groups/~new`);
   await expect(heading(page)).toHaveText("New ring group");
   await (await search(page, "paging")).first().click();
-  await expect(page.getByRole("switch", { name: "Paging group" })).toBeChecked();
+  await expect(heading(page)).toHaveText("Paging groups");
 
   await logIn("user", { tenant, extension: "101" });
   await search(page, "hunt group or forwarding");

@@ -28,7 +28,7 @@ test("the menu omits a paid feature until the plan has it", async ({ page, api, 
 
   await logIn("tenant_admin", { tenant: await makeTenant({ currency, account: { rate_deck: deck } }) });
   await openPage(page, "Settings");
-  await expect(page.getByText("Not in your plan: Conferences.")).toBeVisible();
+  await expect(page.getByText("Not in your plan: Conferences and Paging groups.")).toBeVisible();
   await expect(conferences).toBeHidden();
   const routing = page.getByRole("region", { name: "Route inbound calls" });
   await expect(routing).toContainText("Callers wait in line for the next available agent.");

@@ -172,6 +172,26 @@ test("creates a conference with a PIN and a moderator", async ({ page, api, make
   expect(await api.get(`/v1/tenants/${tenant}/numbers/800`)).toMatchObject({ to: { room: "board" } });
 });
 
+test("creates a paging group, which is no conference", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const names = page.getByRole("main").locator("a.row-link");
+  await api.put(`/v1/tenants/${tenant}/rooms/board`, {});
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/paging-groups` });
+  await page.getByRole("link", { name: "Add paging group" }).click();
+  await field(page, "Name").fill("hall");
+  await field(page, "Internal number").fill("803");
+  await pick(page, "Members", ["Ann", "Ben"]);
+  await click(page, "Create paging group");
+  await expect(page.getByText("Paging group saved")).toBeVisible();
+  expect(await api.get(`/v1/tenants/${tenant}/rooms/hall`)).toMatchObject({ pages: true, calls: ["101", "102"] });
+  await page.goto(`/t/${tenant}/conferences/hall`);
+  await expect(page).toHaveURL(`/t/${tenant}/paging-groups/hall`);
+  await page.goto(`/t/${tenant}/paging-groups`);
+  await expect(names).toHaveText(["hall"]);
+  await page.goto(`/t/${tenant}/conferences`);
+  await expect(names).toHaveText(["board"]);
+});
+
 test("sets business hours that ring a group by day", async ({ page, api, makeTenant, logIn }) => {
   const tenant = await makeTenant();
   const at = `/v1/tenants/${tenant}`;

@@ -14,24 +14,25 @@ export default function ConferenceList() {
   return (
     <Page
       title={t("Conferences")}
-      description={t("Conference rooms and paging groups.")}
+      description={t("Rooms in which several callers talk to each other.")}
       actions={<AddButton type={CONFERENCE} />}
     >
       <FeatureHint feature="room" subject={t("Conferences")} />
       <DataTable
         list="/v1/tenants/{tenant}/rooms"
+        // The API omits `pages` unless it is true.
+        query={{ filter: "pages:" }}
         label={t("Conferences")}
         rowKey={({ name }) => name}
         rowHref={({ name }) => tenantPath(tenant, "conferences", name)}
         search={t("Name")}
-        csv={["name", "moderators", "members", "pages"]}
+        csv={["name", "moderators", "members"]}
         columns={[
           { header: t("Name"), sort: "name", cell: labelOf },
           {
             header: t("Numbers"),
             cell: ({ name = "" }) => numbersOf(numbers, { room: name }).map(formatPhone).join(", "),
           },
-          { header: t("Type"), cell: ({ pages }) => (pages ? t("Paging group") : t("Conference")) },
           { header: t("Moderators"), secondary: true, cell: ({ moderators }) => moderators?.join(", ") },
           { header: t("Capacity"), sort: "members", align: "right", secondary: true, cell: ({ members }) => members },
         ]}

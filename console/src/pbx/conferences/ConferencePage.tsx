@@ -1,15 +1,14 @@
-import { Alert } from "@mantine/core";
-import { type Schemas, useGet, useTenant } from "../../api";
+import { type Schemas, useTenant } from "../../api";
 import { ConferencePanel } from "../../desk/ConferencePanel";
 import { t } from "../../i18n";
-import { FieldRow, Loaded, MultiPickerField, NumberField, SecretField, Section, SwitchField } from "../../kit";
+import { FieldRow, MultiPickerField, NumberField, SecretField, Section, SwitchField } from "../../kit";
 import { PhoneListField } from "../../kit/form/PhoneField";
-import { useUrlState } from "../../kit/hooks";
 import { pinError } from "../fields";
 import { toNumber } from "../names";
 import { RecordSwitch } from "../RecordSwitch";
-import { RoutedForm, RoutedPage, useRoutedForm, useSavedName } from "../routing/RoutedPage";
+import { RoutedForm, useRoutedForm } from "../routing/RoutedPage";
 import { CONFERENCE } from "./conference";
+import { RoomPage } from "./RoomPage";
 
 type Room = Schemas["Room"];
 
@@ -49,17 +48,12 @@ function ConferenceForm({ room }: { room: Room }) {
         />
         <RecordSwitch label={t("Record the conference")} />
       </Section>
-      <Section title={t("Dial-out and paging")}>
+      <Section title={t("Dial-out")}>
         <PhoneListField
           name="calls"
           label={t("Dial-out list")}
           description={t("These extensions and phone numbers are called when the first participant joins.")}
           placeholder={t("Add a number")}
-        />
-        <SwitchField
-          name="pages"
-          label={t("Paging group")}
-          description={t("The phones on the dial-out list answer automatically, and hear only the caller.")}
         />
       </Section>
     </RoutedForm>
@@ -67,27 +61,15 @@ function ConferenceForm({ room }: { room: Room }) {
 }
 
 export default function ConferencePage() {
-  const [tenant, name] = [useTenant(), useSavedName()];
-  // The search's task "Create a paging group" links here.
-  const blank = useUrlState("type")[0] === "paging" ? { ...BLANK, pages: true } : BLANK;
-  const query = useGet("/v1/tenants/{tenant}/rooms/{key}", {
-    path: { tenant, key: name ?? "" },
-    enabled: Boolean(name),
-  });
-  const saved = (room: Room) => (
-    <>
-      {Array.isArray(room.pins_refused) && room.pins_refused.length > 0 && (
-        <Alert color="yellow" title={t("Locked after too many wrong PINs")}>
-          {t("Callers cannot join with a PIN for up to 30 minutes. A new PIN ends the lockout.")}
-        </Alert>
-      )}
-      <ConferencePanel tenant={tenant} room={room.name ?? ""} />
-      <ConferenceForm room={room} />
-    </>
-  );
+  const tenant = useTenant();
   return (
-    <RoutedPage type={CONFERENCE}>
-      {name ? <Loaded query={query}>{saved}</Loaded> : <ConferenceForm room={blank} />}
-    </RoutedPage>
+    <RoomPage type={CONFERENCE} blank={BLANK}>
+      {(room) => (
+        <>
+          {room.name && <ConferencePanel tenant={tenant} room={room.name} />}
+          <ConferenceForm room={room} />
+        </>
+      )}
+    </RoomPage>
   );
 }

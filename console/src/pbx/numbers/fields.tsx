@@ -14,7 +14,9 @@ export function BoundDestination() {
 export function DestinationLink({ to }: { to?: Destination }) {
   const tenant = useTenant();
   const flows = useAll("/v1/tenants/{tenant}/flows", { path: { tenant }, live: false }).data;
-  const { noun, key, href } = describe(tenant, to, flows);
+  const isRoom = split(to)[0] === "room";
+  const rooms = useAll("/v1/tenants/{tenant}/rooms", { path: { tenant }, live: false, enabled: isRoom }).data;
+  const { noun, key, href } = describe(tenant, to, flows, rooms);
   const names = useNames();
   return <TextLink href={href}>{`${noun} ${names(split(to)[0], key)}`}</TextLink>;
 }

@@ -5,6 +5,7 @@ import { t } from "../../i18n";
 import { tenantPath } from "../../kit";
 
 export type Flow = Schemas["Callflow"];
+type Room = Schemas["Room"];
 export type Destination = Schemas["NumberTarget"];
 export type DestinationKind = "extension" | "flow" | "queue" | "ring_group" | "room" | "mailbox";
 
@@ -49,6 +50,7 @@ const PAGES = {
   flow: { noun: t("Call flow"), page: "flows" },
   queue: { noun: t("Queue"), page: "queues" },
   room: { noun: t("Conference"), page: "conferences" },
+  paging: { noun: t("Paging group"), page: "paging-groups" },
   mailbox: { noun: t("Mailbox"), page: "mailboxes" },
   ring_group: { noun: t("Ring group"), page: "ring-groups" },
   hours: { noun: t("Business hours"), page: "hours" },
@@ -57,10 +59,11 @@ const PAGES = {
 };
 
 /** What the console calls a destination, and its page. */
-export function describe(tenant: string, destination: Destination | undefined, flows: Flow[] = []) {
+export function describe(tenant: string, destination: Destination | undefined, flows: Flow[] = [], rooms: Room[] = []) {
   const [kind, key] = split(destination);
+  const isPaging = kind === "room" && rooms.some(({ name, pages }) => name === key && pages);
   const flow = kind === "flow" ? flows.find((one) => one.name === key && isPlain(one)) : undefined;
   const shape = flow && (isRingGroup(flow) ? "ring_group" : isHours(flow) ? "hours" : isByCaller(flow) && "callers");
-  const { noun, page } = PAGES[flow && isMenu(flow) ? "menu" : shape || kind];
+  const { noun, page } = PAGES[isPaging ? "paging" : flow && isMenu(flow) ? "menu" : shape || kind];
   return { noun, key, href: tenantPath(tenant, page, key) };
 }

@@ -53,7 +53,7 @@ export const TASKS = {
   park: ["guide/calling-features#pickup-parking-and-intercom", "reception"],
   pickup: ["guide/calling-features#pickup-parking-and-intercom", "feature-codes"],
   intercom: ["guide/calling-features#pickup-parking-and-intercom", "feature-codes"],
-  paging: ["guide/conferences-recording-fax#paging", "conferences/~new?type=paging"],
+  paging: ["guide/conferences-recording-fax#paging", "paging-groups/~new", "paging-groups"],
   conference: ["guide/conferences-recording-fax#conferences", "conferences/~new", "conferences"],
   codes: ["reference/feature-codes", "feature-codes"],
   wakeUp: [
