@@ -42,6 +42,7 @@ specs! {
     bulk_change: "bulk-change" in start,
     call_centre: "call-centre" in start,
     call_control: "call-control" in start,
+    call_route: "call-route" in start,
     calls: "calls" in start,
     carrier_bill: "carrier-bill" in start,
     carriers: "carriers" in start,

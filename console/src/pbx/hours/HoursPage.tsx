@@ -7,7 +7,7 @@ import { BranchFields } from "../routing/BranchFields";
 import { FlowPage, type FlowProps } from "../routing/flowViews";
 import { RoutedForm, useRoutedForm } from "../routing/RoutedPage";
 import { Holidays, type PendingHoliday, withPending } from "./Holidays";
-import { HOURS, type Hours, OUTCOMES, periodsError, readHours, writeHours } from "./hours";
+import { HOURS, type Hours, OUTCOMES, periodsError, readHours, takesNightMode, writeHours } from "./hours";
 import { HolidayListsField, NightModeField } from "./SharedFields";
 
 function HoursForm(saved: FlowProps) {
@@ -53,21 +53,23 @@ function HoursForm(saved: FlowProps) {
           flow={flow}
         />
       </Section>
-      <Section
-        title={t("Night mode")}
-        description={t("Close by hand at any time, with a phone's key or a button on Reception.")}
-      >
-        <NightModeField name="nightMode" saved={before.nightMode} />
-        {form.values.nightMode && (
-          <BranchFields
-            name="night"
-            label={t("While it is on")}
-            noneLabel={t("Same as when closed")}
-            saved={before.night}
-            flow={flow}
-          />
-        )}
-      </Section>
+      {takesNightMode(saved) && (
+        <Section
+          title={t("Night mode")}
+          description={t("Close by hand at any time, with a phone's key or a button on Reception.")}
+        >
+          <NightModeField name="nightMode" saved={before.nightMode} />
+          {form.values.nightMode && (
+            <BranchFields
+              name="night"
+              label={t("While it is on")}
+              noneLabel={t("Same as when closed")}
+              saved={before.night}
+              flow={flow}
+            />
+          )}
+        </Section>
+      )}
     </RoutedForm>
   );
 }

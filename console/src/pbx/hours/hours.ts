@@ -1,4 +1,5 @@
 // Business hours are a call flow whose first step is `schedule`, or `night_mode` with a schedule as its `inactive` step.
+// The form also edits a schedule further on in a flow, which has no night mode.
 
 import { locale, t } from "../../i18n";
 import { type Branch, isChanged, readBranch, withFirstStep, withStep, writeBranch } from "../routing/branch";
@@ -17,7 +18,7 @@ export const HOURS: FlowType = {
   },
   title: t("Business hours"),
   page: "hours",
-  matches: isHours,
+  matches: (flow, step) => (step ? Boolean(flow.steps?.[step]?.schedule) : isHours(flow)),
   blank: { start: "hours", steps: { hours: { schedule: { open: ["Mon-Fri 09:00-17:00"] } } } },
 };
 
@@ -38,13 +39,18 @@ function readNight({ flow, numbers }: FlowProps): Branch {
   return first.then?.active ? readBranch(flow, "active", numbers) : { action: "hangup" };
 }
 
-export function readHours({ flow, numbers }: FlowProps): Hours {
-  const { open = [], holidays = [], holiday_lists = [] } = flow.steps?.[dayStart(flow)]?.schedule ?? {};
-  const branch = (outcome: string) => readBranch(flow, outcome, numbers, dayStart(flow));
+const scheduleStep = ({ flow, step }: FlowProps): string => step ?? dayStart(flow);
+export const takesNightMode = (saved: FlowProps): boolean => scheduleStep(saved) === dayStart(saved.flow);
+
+export function readHours(saved: FlowProps): Hours {
+  const [{ flow, numbers }, at] = [saved, scheduleStep(saved)];
+  const { open = [], holidays = [], holiday_lists = [] } = flow.steps?.[at]?.schedule ?? {};
+  const branch = (outcome: string) => readBranch(flow, outcome, numbers, at);
+  const nightMode = takesNightMode(saved) ? firstStep(flow)?.night_mode?.name : undefined;
   return {
     ...{ periods: open, holidays, lists: holiday_lists },
     ...{ open: branch("open"), closed: branch("closed"), holiday: branch("holiday") },
-    ...{ nightMode: firstStep(flow)?.night_mode?.name, night: readNight({ flow, numbers }) },
+    ...{ nightMode, night: readNight(saved) },
   };
 }
 
@@ -70,7 +76,7 @@ function withoutNightMode(flow: Flow): Flow {
 }
 
 export function writeHours(saved: FlowProps, hours: Hours): Flow {
-  const [before, at] = [readHours(saved), dayStart(saved.flow)];
+  const [before, at] = [readHours(saved), scheduleStep(saved)];
   const schedule = { open: hours.periods, holidays: hours.holidays, holiday_lists: hours.lists };
   let flow = withStep(saved.flow, at, { schedule });
   const hasOwnBranch = hours.nightMode !== undefined && hours.night.action !== "none";

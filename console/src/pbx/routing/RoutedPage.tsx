@@ -1,7 +1,7 @@
 // The page and the form that ring groups, business hours, queues and conferences share.
 
 import { Plus } from "lucide-react";
-import type { ReactNode } from "react";
+import { type ReactNode, useContext } from "react";
 import { api, apiUrl, useMay, useMayAdminister, useTenant, useUrl } from "../../api";
 import { t } from "../../i18n";
 import {
@@ -18,6 +18,7 @@ import {
 import { tenantPath, useForm, useNavigate, useParam, useUrlState } from "../../kit";
 import { NEW, toDisplayName, toKey } from "../names";
 import { join } from "./destination";
+import { InPlaceContext } from "./inPlace";
 import { createWithNumber, deleteWithNumbers, identityErrors } from "./numbers";
 import { NumbersSection } from "./NumbersSection";
 
@@ -39,14 +40,16 @@ export interface Routed {
   page: string;
 }
 
-/** The name in the page's path, or undefined on the page that creates a resource. */
+/** The name in the page's path or of the dialog, or undefined on the page that creates a resource. */
 export function useSavedName(): string | undefined {
-  return useParam("name") || undefined;
+  const inPath = useParam("name") || undefined;
+  return useContext(InPlaceContext)?.name ?? inPath;
 }
 
-/** The call flow's step that the page's URL names. */
+/** The call flow's step that the page's URL or the dialog names. */
 export function useEditedStep(): string | undefined {
-  return useUrlState("step")[0] || undefined;
+  const inUrl = useUrlState("step")[0] || undefined;
+  return useContext(InPlaceContext)?.step ?? inUrl;
 }
 
 /** The display name of the saved resource, which the page loads anyway. Without one, it is the key. */
@@ -72,7 +75,11 @@ interface PageProps {
   children: ReactNode;
 }
 
-export function RoutedPage({ type, actions, children }: PageProps) {
+export function RoutedPage(props: PageProps): ReactNode {
+  return useContext(InPlaceContext) ? props.children : <WholePage {...props} />;
+}
+
+function WholePage({ type, actions, children }: PageProps) {
   const title = useSavedLabel(type);
   const [tenant, name, navigate] = [useTenant(), useSavedName(), useNavigate()];
   const list = tenantPath(tenant, type.page);
@@ -121,7 +128,7 @@ interface Options<Values> {
 
 export function useRoutedForm<Values extends object>(type: Routed, { initial, validate, toBody }: Options<Values>) {
   const [tenant, saved, navigate] = [useTenant(), useSavedName(), useNavigate()];
-  const [label, step] = [useSavedLabel(type), useEditedStep()];
+  const [label, step, inPlace] = [useSavedLabel(type), useEditedStep(), useContext(InPlaceContext)];
   return useForm<Values & { name?: string; number?: string }, string>({
     initial: { ...initial, name: label },
     draft: [type.page, tenant, saved ?? NEW, step].filter(Boolean).join("/"),
@@ -140,7 +147,7 @@ export function useRoutedForm<Values extends object>(type: Routed, { initial, va
       return key;
     },
     success: type.texts.saved,
-    onSuccess: (key) => saved ?? navigate(tenantPath(tenant, type.page, key), { replace: true }),
+    onSuccess: (key) => (saved ? inPlace?.close() : navigate(tenantPath(tenant, type.page, key), { replace: true })),
   });
 }
 
@@ -148,11 +155,12 @@ export function RoutedForm(props: { type: Routed; form: FormState; children: Rea
   const { type, form, children } = props;
   const [tenant, name, navigate] = [useTenant(), useSavedName(), useNavigate()];
   const readOnly = !useMay()(`PUT ${PATHS[type.kind]}`);
+  const inPlace = useContext(InPlaceContext);
   if (name) {
     return (
       <>
-        <NumbersSection to={join(type.kind, name)} />
-        <Form form={form} readOnly={readOnly}>
+        {!inPlace && <NumbersSection to={join(type.kind, name)} />}
+        <Form form={form} readOnly={readOnly} onCancel={inPlace?.close}>
           <Section>
             <TextField name="name" label={t("Name")} required />
           </Section>

@@ -17,6 +17,8 @@ import { type Flow, isDid, split } from "../../routing/destination";
 import { useNumbers } from "../../routing/numbers";
 import { useExtensionNames } from "../../useExtensionLabel";
 import { DestinationLink } from "../fields";
+import { EditButtons, PartEditor } from "./PartEditor";
+import { distinct, partsOfDestination, partsOfStop } from "./parts";
 import { type Stop, namingOf, stopsOf, stopsOfFlow } from "./stops";
 
 const SIMULATION = "/v1/tenants/{tenant}/flows/{key}/rehearsal";
@@ -28,32 +30,39 @@ const TYPING_MS = 400;
 
 type Script = Pick<Schemas["RehearsalBody"], "at" | "unanswered">;
 
-/** A number's destination, and its call flow if it has one. */
-function useDestination(number: string): { to?: Schemas["NumberTarget"]; flow?: Flow } {
+/** A number's destination, its call flow if it has one, and all call flows. */
+function useDestination(number: string): { to?: Schemas["NumberTarget"]; flow?: Flow; flows?: Flow[] } {
   const to = useNumbers().data?.find((one) => one.number === number)?.to;
   const [kind, key] = split(to);
   const flows = useAll("/v1/tenants/{tenant}/flows", { path: { tenant: useTenant() }, live: false }).data;
-  return { to, flow: kind === "flow" ? flows?.find(({ name }) => name === key) : undefined };
+  return { to, flows, flow: kind === "flow" ? flows?.find(({ name }) => name === key) : undefined };
 }
 
 function Drawing({ number, stops, children }: { number: string; stops: Stop[]; children?: ReactNode }): ReactNode {
-  const { to } = useDestination(number);
+  const { to, flow, flows = [] } = useDestination(number);
+  const met = stops.map((stop) => partsOfStop(stop, flow));
+  const others = distinct(partsOfDestination(...split(to), flows), met.flat());
+  const all = [...met.flat(), ...others];
   return (
-    <Timeline bulletSize={28} lineWidth={2} active={stops.length} fz="sm">
-      <Timeline.Item title={formatPhone(number)} bullet={<PhoneIncoming size={15} />}>
-        {to && <DestinationLink to={to} />}
-      </Timeline.Item>
-      {stops.map((stop, index) => (
-        <Timeline.Item key={index} title={stop.label} bullet={<stop.icon size={15} />}>
-          <Text size="sm" c="dimmed">
-            {stop.summary}
-          </Text>
-          <Text size="sm">{stop.lines.join(" ")}</Text>
-          {stop.outcome && <StatusBadge tone="info">{stop.outcome}</StatusBadge>}
-          {index === stops.length - 1 && children}
+    <>
+      <Timeline bulletSize={28} lineWidth={2} active={stops.length} fz="sm">
+        <Timeline.Item title={formatPhone(number)} bullet={<PhoneIncoming size={15} />}>
+          {to && <DestinationLink to={to} />}
         </Timeline.Item>
-      ))}
-    </Timeline>
+        {stops.map((stop, index) => (
+          <Timeline.Item key={index} title={stop.label} bullet={<stop.icon size={15} />}>
+            <Text size="sm" c="dimmed">
+              {stop.summary}
+            </Text>
+            <Text size="sm">{stop.lines.join(" ")}</Text>
+            {stop.outcome && <StatusBadge tone="info">{stop.outcome}</StatusBadge>}
+            <EditButtons parts={distinct(met[index] ?? [], met.slice(0, index).flat())} all={all} />
+            {index === stops.length - 1 && children}
+          </Timeline.Item>
+        ))}
+      </Timeline>
+      <EditButtons parts={others} all={all} label={t("Also for this number:")} />
+    </>
   );
 }
 
@@ -141,13 +150,15 @@ export default function CallRoute({ number }: { number: string }): ReactNode {
     : from && describeCall(from, isInbound);
   return (
     <Section title={t("Where calls go")} description={description}>
-      {isSimulated ? (
-        <Simulated number={number} flow={flow} script={script} />
-      ) : from ? (
-        <Present number={number} from={from} isInbound={isInbound} />
-      ) : (
-        <Drawing number={number} stops={[]} />
-      )}
+      <PartEditor>
+        {isSimulated ? (
+          <Simulated number={number} flow={flow} script={script} />
+        ) : from ? (
+          <Present number={number} from={from} isInbound={isInbound} />
+        ) : (
+          <Drawing number={number} stops={[]} />
+        )}
+      </PartEditor>
       {isInbound && !isSimulated && (
         <TextInput
           label={t("Caller")}

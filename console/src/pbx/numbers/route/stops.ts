@@ -29,6 +29,8 @@ export interface Stop extends Look {
   /** The step's settings, such as a schedule's opening hours. */
   summary?: string;
   lines: string[];
+  /** What the server has found at the stop. */
+  findings?: Message[];
   /** Why the call leaves the stop, such as "Closed". */
   outcome?: string;
   /** Another number of the tenant, at which the call continues. */
@@ -110,6 +112,7 @@ export const bareText = ({ text, params }: Message): string =>
   params.step ? text.replace(`${params.step}: `, "") : text;
 
 function addLine(stop: Stop, found: Message, step: Step | undefined, name: Naming): void {
+  stop.findings = [...(stop.findings ?? []), found];
   const [outcome, end] = endingOf(found);
   if (outcome) {
     if (end) stop.lines.push(t("The call ends."));
