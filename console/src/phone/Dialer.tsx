@@ -8,13 +8,13 @@ import { CALL_COLOR } from "./status";
 import { lastDialled } from "./storage";
 import { send } from "./store";
 
-/** The number field and the keypad of an idle phone. */
-export function Dialer({ uri }: { uri: string }): ReactElement {
+/** The number field and the keypad of an idle phone. `prefix` chooses a caller ID, which a mobile's call cannot. */
+export function Dialer({ uri, prefix }: { uri: string; prefix?: string }): ReactElement {
   const [number, setNumber] = useState("");
   const last = lastDialled(uri).get();
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    if (number.trim()) send({ type: "dial", number });
+    if (number.trim()) send({ type: "dial", number, prefix });
   };
   const erase = number && (
     <ActionIcon
@@ -45,7 +45,7 @@ export function Dialer({ uri }: { uri: string }): ReactElement {
           leftSection={<RotateCcw size={16} />}
           title={last ? t("Call {last} again", { last }) : undefined}
           disabled={!last}
-          onClick={() => send({ type: "dial", number: last })}
+          onClick={() => send({ type: "dial", number: last, prefix })}
         >
           {t("Redial")}
         </Button>
@@ -53,7 +53,7 @@ export function Dialer({ uri }: { uri: string }): ReactElement {
           {t("Call|verb")}
         </Button>
       </Group>
-      <MobileCallButton number={number} />
+      {!prefix && <MobileCallButton number={number} />}
     </Stack>
   );
 }

@@ -50,15 +50,17 @@ interface EntryProps {
   extension: string;
   /** Replaces the button that calls the other party. */
   action?: ReactElement | null;
+  /** Chooses the caller ID for that button. */
+  prefix?: string;
 }
 
-export function Entry({ call, extension, action }: EntryProps): ReactElement {
+export function Entry({ call, extension, action, prefix }: EntryProps): ReactElement {
   const isIncoming = call.from !== extension;
   const isMissed = isIncoming && call.outcome !== "answered" && call.outcome_detail !== "blocked";
   const Icon = isMissed ? PhoneMissed : isIncoming ? PhoneIncoming : PhoneOutgoing;
   const nameOf = useCalleeNames(useSession().tenant ?? "");
   const [number, name] = isIncoming ? [call.from, call.from_name] : [call.dialled, nameOf(call.dialled_name)];
-  const dial = (): void => send({ type: "dial", number });
+  const dial = (): void => send({ type: "dial", number, prefix });
   return (
     <Group component="li" gap="xs" wrap="nowrap" py={4}>
       <Icon size={16} color={`var(--mantine-color-${isMissed ? "error" : "dimmed"})`} />
@@ -81,7 +83,7 @@ export function Entry({ call, extension, action }: EntryProps): ReactElement {
 }
 
 /** The recent calls of all phones of the extension. */
-export function History({ extension }: { extension: string }): ReactElement {
+export function History({ extension, prefix }: { extension: string; prefix?: string }): ReactElement {
   const tenant = useSession().tenant ?? "";
   const query = { extension, limit: LENGTH };
   const calls = useGet("/v1/tenants/{tenant}/interactions", { path: { tenant }, query, every: POLL_MS });
@@ -96,7 +98,7 @@ export function History({ extension }: { extension: string }): ReactElement {
           <ScrollArea.Autosize mah={280} scrollbars="y">
             <Box component="ul" m={0} p={0} style={{ contain: "inline-size" }} miw={250} aria-label={t("Recent calls")}>
               {items.map((call) => (
-                <Entry key={call.id} call={call} extension={extension} />
+                <Entry key={call.id} call={call} extension={extension} prefix={prefix} />
               ))}
             </Box>
           </ScrollArea.Autosize>

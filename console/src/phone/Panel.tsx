@@ -1,8 +1,11 @@
 import { ActionIcon, Alert, CloseButton, Group, Paper, SegmentedControl, Stack, Text } from "@mantine/core";
 import { Headphones } from "lucide-react";
 import { type KeyboardEvent, type ReactElement, Suspense, lazy, useState } from "react";
+import { useSession } from "../api";
 import { t } from "../i18n";
 import { ActiveCall } from "./ActiveCall";
+import { useCallerIds } from "./callerId";
+import { CallerIdSelect } from "./CallerIdSelect";
 import { CallPull } from "./CallPull";
 import { Devices } from "./Devices";
 import { Dialer } from "./Dialer";
@@ -22,19 +25,30 @@ const VIEWS = [
   { value: "history", label: t("History") },
 ];
 
-function IdlePhone({ account }: { account: SipAccount }): ReactElement {
+interface IdleProps {
+  account: SipAccount;
+  /** The prefix of the chosen caller ID. */
+  choice: string;
+  onChoose: (prefix: string) => void;
+}
+
+function IdlePhone({ account, choice, onChoose }: IdleProps): ReactElement {
   const [view, setView] = useState("keypad");
+  const callerIds = useCallerIds(useSession().tenant ?? undefined);
+  const chosen = callerIds.find((one) => one.prefix === choice);
+  const prefix = chosen?.prefix;
   return (
     <>
       <CallPull extension={account.extension} />
       <SegmentedControl aria-label={t("View")} size="xs" data={VIEWS} value={view} onChange={setView} />
-      {view === "keypad" && <Dialer uri={account.uri} />}
+      <CallerIdSelect offered={callerIds} chosen={chosen} onChange={onChoose} />
+      {view === "keypad" && <Dialer uri={account.uri} prefix={prefix} />}
       {view === "contacts" && (
         <Suspense>
-          <PhoneBookSearch onChoose={(number) => send({ type: "dial", number })} />
+          <PhoneBookSearch onChoose={(number) => send({ type: "dial", number, prefix })} />
         </Suspense>
       )}
-      {view === "history" && <History extension={account.extension} />}
+      {view === "history" && <History extension={account.extension} prefix={prefix} />}
       {account.push_key && <PushSwitch account={account} />}
     </>
   );
@@ -46,6 +60,8 @@ export function Panel({ account, onClose }: { account: SipAccount; onClose: () =
   const { call, message } = state;
   useCallFocus(call?.phase);
   const [showsDevices, setShowsDevices] = useState(false);
+  // The choice ends with the panel, so that no call presents a number that the user does not see.
+  const [callerId, setCallerId] = useState("");
   const onKeyDown = ({ key, altKey, ctrlKey, target }: KeyboardEvent): void => {
     // Alt and a digit choose an agent's outcome code. AltGr, which some layouts need for "#", also sets Ctrl.
     if (altKey && !ctrlKey) return;
@@ -95,7 +111,11 @@ export function Panel({ account, onClose }: { account: SipAccount; onClose: () =
             {message.text}
           </Alert>
         )}
-        {call ? <ActiveCall {...state} call={call} /> : <IdlePhone account={account} />}
+        {call ? (
+          <ActiveCall {...state} call={call} />
+        ) : (
+          <IdlePhone account={account} choice={callerId} onChoose={setCallerId} />
+        )}
       </Stack>
     </Paper>
   );

@@ -45,7 +45,8 @@ export interface PhoneState {
 }
 
 export type Command =
-  | { type: "dial" | "transfer" | "consult" | "addParty"; number: string }
+  | { type: "dial"; number: string; prefix?: string }
+  | { type: "transfer" | "consult" | "addParty"; number: string }
   | { type: "merge" }
   | { type: "dtmf"; digit: string }
   | { type: "hold" | "mute"; on: boolean }

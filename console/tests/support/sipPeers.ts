@@ -35,13 +35,15 @@ function sendAudio(media: Socket, message: string) {
 }
 
 /** A carrier that responds to every INVITE with `status`, such as "503 No circuit" or "200 OK". */
-export async function startCarrier(status: string): Promise<{ proxy: string; stop: () => void }> {
+export async function startCarrier(status: string): Promise<{ proxy: string; invites: string[]; stop: () => void }> {
+  const invites: string[] = [];
   const [socket, media] = [await bind(), await bind()];
   const proxy = `sip:${LOOPBACK}:${socket.address().port}`;
   socket.on("message", (bytes, peer) => {
     const request = bytes.toString();
     if (request.startsWith("ACK ")) return;
     const isInvite = request.startsWith("INVITE ");
+    if (isInvite) invites.push(request);
     const body = isInvite && status.startsWith("200") ? sdp(media) : "";
     const lines = [
       `SIP/2.0 ${isInvite ? status : "200 OK"}`,
@@ -51,7 +53,7 @@ export async function startCarrier(status: string): Promise<{ proxy: string; sto
     ];
     socket.send([...lines, `Content-Length: ${body.length}`, "", body].join("\r\n"), peer.port, peer.address);
   });
-  return { proxy, stop: () => [socket, media].forEach((one) => one.close()) };
+  return { proxy, invites, stop: () => [socket, media].forEach((one) => one.close()) };
 }
 
 export interface Phone {

@@ -43,6 +43,7 @@ specs! {
     call_centre: "call-centre" in start,
     call_control: "call-control" in start,
     call_route: "call-route" in start,
+    caller_id: "caller-id" in start,
     calls: "calls" in start,
     carrier_bill: "carrier-bill" in start,
     carriers: "carriers" in start,

@@ -14,6 +14,8 @@ export function useFeatureCodes(of?: string) {
   return {
     /** Undefined while the table loads, and for a code that is switched off. */
     of: code,
+    /** The DIDs that a user can present, by their key. */
+    callerIds: data?.caller_ids ?? {},
     /** What to dial for a parking slot of one or two digits. */
     slot: (slot: string): string | undefined => {
       const park = code("park");

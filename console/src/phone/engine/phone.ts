@@ -90,7 +90,7 @@ export class Phone {
     const active = consultation ?? call;
     const merged = this.merged;
     this.message = undefined;
-    if (command.type === "dial") this.dial(command.number);
+    if (command.type === "dial") this.dial(command.number, command.prefix);
     if (command.type === "consult") this.consult(command.number);
     if (command.type === "addParty") this.addParty(command.number);
     if (command.type === "merge") consultation?.merge();
@@ -149,12 +149,12 @@ export class Phone {
     this.publish();
   }
 
-  private dial(text: string): void {
+  private dial(text: string, prefix?: string): void {
     if (this.call) return this.report(t("Hang up before you place another call."));
     if (!this.state.isRegistered) return this.report(NOT_CONNECTED);
     this.gaps.reset();
-    this.call = this.place(text);
-    if (this.call) lastDialled(this.account.uri).set(this.call.state.target);
+    this.call = this.place(text, prefix);
+    if (this.call) lastDialled(this.account.uri).set(this.call.state.number);
   }
 
   private consult(text: string): void {
@@ -178,10 +178,12 @@ export class Phone {
     this.mixer.set(merged);
   }
 
-  private place(text: string): Call | undefined {
+  /** `prefix` has options for the call, such as its caller ID. A feature code takes none. */
+  private place(text: string, prefix = ""): Call | undefined {
     const number = normalizeNumber(text);
     if (!number) return void this.report(INVALID_NUMBER);
-    const call = this.newCall(newCallState("calling", number));
+    const target = /^[+\d]/.test(number) ? prefix + number : number;
+    const call = this.newCall({ ...newCallState("calling", number), target });
     void call.dial();
     return call;
   }
