@@ -2,6 +2,7 @@ import { ActionIcon, Box, Group, ScrollArea, Text } from "@mantine/core";
 import { Phone, PhoneIncoming, PhoneMissed, PhoneOutgoing } from "lucide-react";
 import type { ReactElement } from "react";
 import { type Schemas, useGet, useSession } from "../api";
+import { useContactName } from "../crm/phoneBook/useContactName";
 import { locale, t } from "../i18n";
 import { Loaded, formatDuration } from "../kit";
 import { formatPhone } from "../kit/format";
@@ -58,8 +59,9 @@ export function Entry({ call, extension, action, prefix }: EntryProps): ReactEle
   const isIncoming = call.from !== extension;
   const isMissed = isIncoming && call.outcome !== "answered" && call.outcome_detail !== "blocked";
   const Icon = isMissed ? PhoneMissed : isIncoming ? PhoneIncoming : PhoneOutgoing;
-  const nameOf = useCalleeNames(useSession().tenant ?? "");
-  const [number, name] = isIncoming ? [call.from, call.from_name] : [call.dialled, nameOf(call.dialled_name)];
+  const tenant = useSession().tenant ?? "";
+  const [nameOf, contact] = [useCalleeNames(tenant), useContactName(tenant, isIncoming ? undefined : call.dialled)];
+  const [number, name] = isIncoming ? [call.from, call.from_name] : [call.dialled, contact ?? nameOf(call.dialled_name)];
   const dial = (): void => send({ type: "dial", number, prefix });
   return (
     <Group component="li" gap="xs" wrap="nowrap" py={4}>
