@@ -232,6 +232,9 @@ test("a wall shows 50 agents without a login, until it is revoked", async ({ pag
     await inspect(page, "queue-form");
     await button(page, "Add 48 agents").click();
     await button(page, "Save").click();
+    await expect(page.getByText("Question is required.")).toBeVisible();
+    await choose(page, "Question", "Enter your number");
+    await button(page, "Save").click();
     await expect(page.getByText("Queue saved")).toBeVisible();
     expect(await api.get(`${at}/queues/support`)).toMatchObject({ outcomes: ["Solved"], survey: "enter-number" });
   });

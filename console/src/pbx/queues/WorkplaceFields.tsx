@@ -2,7 +2,7 @@
 
 import { Switch } from "@mantine/core";
 import { t, verbatim } from "../../i18n";
-import { FieldRow, NumberField, Section, TagsField, TextField, useField } from "../../kit";
+import { FieldRow, NumberField, Section, TagsField, TextField, useFormContext } from "../../kit";
 import { AdminFields } from "../../kit/rights";
 import { BoundGreeting } from "../routing/BranchFields";
 import type { Queue } from "./queue";
@@ -17,16 +17,20 @@ export const workplaceBody = (values: Pick<Queue, "survey" | "screen_pop" | "thr
 });
 
 function Survey() {
-  const { value, onChange } = useField<string | null>("survey");
+  // A second `useField` of this path would replace the question's label and its `required`.
+  const { values, set } = useFormContext();
+  const isOn = typeof (values as Queue).survey === "string";
   return (
     <>
       <Switch
         label={t("Survey")}
         description={t("After the agent hangs up, the caller rates the call with a key from 1 to 5.")}
-        checked={Boolean(value)}
-        onChange={(event) => onChange(event.currentTarget.checked ? "enter-number" : undefined)}
+        checked={isOn}
+        onChange={(event) => set("survey", event.currentTarget.checked ? "" : undefined)}
       />
-      {value && <BoundGreeting name="survey" label={t("Question")} description={t("Record your own question.")} />}
+      {isOn && (
+        <BoundGreeting name="survey" label={t("Question")} description={t("Record your own question.")} required />
+      )}
     </>
   );
 }

@@ -22,10 +22,17 @@ const ACTIONS: { value: Action; label: string }[] = [
 ];
 const DEFAULT_GREETINGS: Partial<Record<Action, string>> = { voicemail: VOICEMAIL_GREETING, play: "not-available" };
 
+interface GreetingProps {
+  name: string;
+  label: string;
+  description?: string;
+  required?: boolean;
+}
+
 /** A greeting field that is bound to the surrounding form. */
-export function BoundGreeting({ name, label, description }: { name: string; label: string; description?: string }) {
-  const { value, error, onChange } = useField<string>(name, { label });
-  return <GreetingField tenant={useTenant()} {...{ label, description, value, error, onChange }} />;
+export function BoundGreeting({ name, label, description, required }: GreetingProps) {
+  const { value, error, onChange } = useField<string>(name, { label, required });
+  return <GreetingField tenant={useTenant()} {...{ label, description, required, value, error, onChange }} />;
 }
 
 function Intro({ name }: { name: string }) {
