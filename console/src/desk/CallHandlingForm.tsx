@@ -105,7 +105,10 @@ function Settings({ saved, ...path }: Props): ReactElement {
           <SwitchField
             name="ring_mobile"
             label={t("Also ring my mobile")}
-            description={t("Answer and press 1 to take the call. It costs the same as a forwarded call.")}
+            description={t(
+              "Answer and press 1 to take the call. It costs the same as a forwarded call. The mobile shows your " +
+                "company's number, unless your provider passes on the caller's.",
+            )}
             disabled={!form.values.mobile}
           />
           {form.values.mobile && form.values.ring_mobile && (
