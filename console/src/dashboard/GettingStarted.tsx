@@ -1,10 +1,10 @@
 import { Button, Text } from "@mantine/core";
 import { useLocalStorage } from "@mantine/hooks";
 import { ChevronRight, Circle, CircleCheck } from "lucide-react";
-import { Link } from "wouter";
 import { type ListPage, type Operation, useGet, useMay, useUrl } from "../api";
 import { trunkPath } from "../carriers/paths";
 import { Section } from "../kit";
+import { PageLink } from "../kit/links";
 import classes from "./dashboard.module.css";
 
 interface Step {
@@ -87,7 +87,7 @@ export function GettingStarted() {
     <Section title="Get started" description={`${done} of ${steps.length} steps are done.`} actions={hide}>
       <div>
         {steps.map(({ title, description, href, isDone }) => (
-          <Link key={title} href={href} className={classes.row}>
+          <PageLink key={title} href={href} className={classes.row}>
             {isDone ? (
               <CircleCheck size={20} color="var(--tone-good)" role="img" aria-label="Done" />
             ) : (
@@ -100,7 +100,7 @@ export function GettingStarted() {
               </Text>
             </Text>
             <ChevronRight size={16} />
-          </Link>
+          </PageLink>
         ))}
       </div>
     </Section>

@@ -1,8 +1,8 @@
 import { Text } from "@mantine/core";
 import { ChevronRight } from "lucide-react";
-import { Link } from "wouter";
 import { t } from "../i18n";
 import { ErrorAlert, Section, TextLink, formatRelative, useCanOpen, useNow, withCode } from "../kit";
+import { PageLink } from "../kit/links";
 import { type Alert, Severity, causePath, keyOf, useTopAlerts } from "./alerts";
 import classes from "./dashboard.module.css";
 
@@ -22,12 +22,11 @@ function AlertRow({ alert, now }: { alert: Alert; now: number }) {
       </Text>
     </>
   );
-  if (!canOpen(href)) return <div className={classes.row}>{content}</div>;
   return (
-    <Link href={href} className={classes.row}>
+    <PageLink href={href} className={classes.row}>
       {content}
-      <ChevronRight size={16} />
-    </Link>
+      {canOpen(href) && <ChevronRight size={16} />}
+    </PageLink>
   );
 }
 

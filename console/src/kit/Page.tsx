@@ -2,12 +2,12 @@ import { Anchor, Breadcrumbs, Card, Group, Stack, Text, Title } from "@mantine/c
 import { useDocumentTitle } from "@mantine/hooks";
 import { ChevronRight } from "lucide-react";
 import { type ReactNode, useContext } from "react";
-import { Link } from "wouter";
 import { SessionContext } from "../api/session";
 import { t } from "../i18n";
 import { useCanOpen } from "./canOpen";
 import { type HistoryOf, HistorySection } from "./HistorySection";
 import { HubContext, HubTabs } from "./hub";
+import { PageLink } from "./links";
 import { FailedReads } from "./states";
 
 interface PageProps {
@@ -42,7 +42,7 @@ export function Page(props: PageProps) {
           <nav aria-label={t("Breadcrumbs")}>
             <Breadcrumbs mb={6} separatorMargin={4} separator={<ChevronRight size={14} />}>
               {trail.map(({ label, href }) => (
-                <Anchor key={href} component={Link} href={href} size="sm" fw={500}>
+                <Anchor key={href} component={PageLink} href={href} size="sm" fw={500}>
                   {label}
                 </Anchor>
               ))}

@@ -3,7 +3,7 @@
 import { Button, type ButtonProps, Group, TextInput } from "@mantine/core";
 import { Smartphone } from "lucide-react";
 import { type FormEvent, useState } from "react";
-import { api, useGet, useSession } from "../api";
+import { api, useGet, useMay, useSession } from "../api";
 import { t } from "../i18n";
 import { formatPhone, toE164, toast, useAction } from "../kit";
 import { useDialRules } from "../kit/form/dialRules";
@@ -11,12 +11,13 @@ import { useDialRules } from "../kit/form/dialRules";
 /** Every mobile takes these as emergency numbers. They apply without the tenant's own. */
 const MOBILE_EMERGENCY = ["112", "911"];
 
-/** Undefined for a user without a mobile number. */
+/** Undefined for a user without a mobile number, or without the right to place a call. */
 export function useMobileCall() {
   const session = useSession();
   const [tenant, extension] = [session.tenant ?? "", session.phone?.extension ?? ""];
   const read = { path: { tenant, extension }, enabled: extension !== "", live: false };
   const mobile = useGet("/v1/tenants/{tenant}/reach/{extension}", read).data?.mobile;
+  const mayCall = useMay()("POST /v1/tenants/{tenant}/calls");
   const emergency = useDialRules(tenant)?.emergency ?? MOBILE_EMERGENCY;
   const { run, isPending } = useAction(async (to: string) => {
     const body = { from: extension, to, mobile: true };
@@ -30,7 +31,7 @@ export function useMobileCall() {
     if (emergency.includes(number)) location.assign(`tel:${number}`);
     else if (number && !isPending) run(number);
   };
-  return mobile ? { dial, isPending } : undefined;
+  return mayCall && mobile ? { dial, isPending } : undefined;
 }
 
 /** With `isIcon`, the button fits beside "Call back". */

@@ -1,11 +1,11 @@
-import { Button } from "@mantine/core";
 import { Compass, Lock } from "lucide-react";
 import { Suspense } from "react";
-import { Link, Redirect, Route, Switch, useLocation } from "wouter";
+import { Redirect, Route, Switch, useLocation } from "wouter";
 import { reloadAtLiveNode, useSession } from "../api";
 import { tenantOfPath } from "../api/session";
 import { t } from "../i18n";
 import { HubContext } from "../kit/hub";
+import { LinkButton } from "../kit/links";
 import { Page } from "../kit/Page";
 import { EmptyState, Loading } from "../kit/states";
 import { ErrorBoundary } from "./ErrorBoundary";
@@ -30,11 +30,7 @@ function Unavailable({ exists }: { exists: boolean }) {
   const [path] = useLocation();
   const target = path === "/" ? landingPath(session) : !exists && movedPath(path, session.tenant);
   if (target) return <Redirect to={target} replace />;
-  const home = (
-    <Button component={Link} href="/">
-      {t("Go to the start page")}
-    </Button>
-  );
+  const home = <LinkButton href="/">{t("Go to the start page")}</LinkButton>;
   return (
     <Page title={exists ? t("No access") : t("Page not found")}>
       <EmptyState {...(exists ? FORBIDDEN : NOT_FOUND)} action={home} />

@@ -2,26 +2,28 @@ import { UnstyledButton } from "@mantine/core";
 import { useLocalStorage } from "@mantine/hooks";
 import { ArrowLeft, ChevronDown, Settings } from "lucide-react";
 import { Suspense } from "react";
-import { Link, useLocation } from "wouter";
+import { useLocation } from "wouter";
 import { isProvider, useSession } from "../api";
 import { t } from "../i18n";
+import { useCanOpen } from "../kit/canOpen";
+import { PageLink } from "../kit/links";
 import { settingsPage, useMenu } from "./menu";
 import { type NavEntry, activeEntry, navGroups } from "./registry";
 
 export function NavLink({ entry, isActive }: { entry: NavEntry; isActive: boolean }) {
   const { href, label, icon: Icon, badge: Badge } = entry;
   return (
-    <Link href={href} className="nav-link" aria-current={isActive ? "page" : undefined}>
+    <PageLink href={href} className="nav-link" aria-current={isActive ? "page" : undefined}>
       <Icon size={16} />
       <span className="nav-label">{label}</span>
       <Suspense>{Badge && <Badge />}</Suspense>
-    </Link>
+    </PageLink>
   );
 }
 
 /** The pages of `tenant`, or the provider's pages. */
 export function Sidebar({ tenant }: { tenant?: string }) {
-  const session = useSession();
+  const [session, canOpen] = [useSession(), useCanOpen()];
   const [path] = useLocation();
   const [closed, setClosed] = useLocalStorage<string[]>({ key: "closed-nav-groups", defaultValue: [] });
   const { daily, settings } = useMenu(tenant);
@@ -31,11 +33,11 @@ export function Sidebar({ tenant }: { tenant?: string }) {
     setClosed(closed.includes(label) ? closed.filter((other) => other !== label) : [...closed, label]);
   return (
     <div className="nav-scroll">
-      {tenant && isProvider(session) && (
-        <Link href="/customers" className="nav-link">
+      {tenant && isProvider(session) && canOpen("/customers") && (
+        <PageLink href="/customers" className="nav-link">
           <ArrowLeft size={16} />
           {t("All customers")}
-        </Link>
+        </PageLink>
       )}
       {groups.map(({ group, label, entries }) => (
         <div key={group} role="group" aria-label={label || undefined}>

@@ -2,11 +2,13 @@ import { Button, Combobox, Group, Text, useCombobox } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { Building2, ChevronsUpDown } from "lucide-react";
 import { useState } from "react";
-import { Link, useLocation } from "wouter";
-import { isProvider, useGet, useMay, useSession } from "../api";
+import { useLocation } from "wouter";
+import { isProvider, useGet, useSession } from "../api";
 import { t } from "../i18n";
 import { tenantPath } from "../kit/hooks";
+import { PageLink } from "../kit/links";
 import { NameOf, useIsStaged, useName } from "../kit/names";
+import { canOpen } from "./linkRights";
 import { activeEntry, navEntries } from "./registry";
 
 const ALL = "*";
@@ -31,8 +33,10 @@ function Switcher({ tenant }: { tenant?: string }) {
     combobox.focusTarget();
     // The same list opens in the other tenant. A detail page has no counterpart there.
     const list = tenant && activeEntry(navEntries(session, tenant), path)?.href.replace(`/t/${tenant}`, `/t/${name}`);
-    const exists = navEntries(session, name).some(({ href }) => href === list);
-    navigate(name === ALL ? "/" : list && exists ? list : `/t/${name}`);
+    const offered = navEntries(session, name).map(({ href }) => href);
+    const candidates = [...offered.filter((href) => href === list), `/t/${name}`, ...offered];
+    const target = candidates.find((href) => canOpen(session, href));
+    navigate((name !== ALL && target) || "/");
   };
   return (
     <Combobox
@@ -86,12 +90,12 @@ function Switcher({ tenant }: { tenant?: string }) {
 
 /** Says on each of a staged tenant's pages why its calls do not work. For an operator it links to the migration. */
 function StagedBadge({ tenant }: { tenant: string }) {
-  const may = useMay();
+  const [session, href] = [useSession(), tenantPath(tenant, "migration")];
   if (!useIsStaged(tenant)) return null;
-  return may("GET /v1/tenants/{tenant}/migration") ? (
-    <Link href={tenantPath(tenant, "migration")} className="status-badge" data-tone="info">
+  return canOpen(session, href) ? (
+    <PageLink href={href} className="status-badge" data-tone="info">
       {t("Staged")}
-    </Link>
+    </PageLink>
   ) : (
     <span className="status-badge" data-tone="info">
       {t("Not in service")}

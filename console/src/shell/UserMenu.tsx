@@ -1,11 +1,12 @@
 import { Avatar, Menu, Text, UnstyledButton, useMantineColorScheme } from "@mantine/core";
 import { BookOpen, Check, Headset, Languages, Library, LogOut, Monitor, Moon, Sun, UserRound } from "lucide-react";
-import { Link } from "wouter";
 import { activeNode, api, isProvider, useSession } from "../api";
 import { logOut } from "../api/session";
 import { t } from "../i18n";
 import { LANGUAGES, type Language, chooseLanguage, language } from "../i18n/language";
 import { ROLE_LABELS } from "../kit/format";
+import { PageLink } from "../kit/links";
+import { canOpen } from "./linkRights";
 
 const SCHEMES = [
   { scheme: "light", label: t("Light"), icon: Sun },
@@ -41,6 +42,7 @@ export function UserMenu() {
   const session = useSession();
   const { colorScheme, setColorScheme } = useMantineColorScheme();
   const name = session.name || session.email || session.phone?.extension;
+  const workspace = `/t/${session.tenant}/reception`;
   return (
     <Menu position="bottom-end" width={240} shadow="md">
       <Menu.Target>
@@ -58,12 +60,12 @@ export function UserMenu() {
           {ROLE_LABELS[session.viewed ? session.role : (session.limitedTo ?? session.role)]}
         </Menu.Label>
         {!session.viewed && (
-          <Menu.Item component={Link} href="/account" leftSection={<UserRound size={15} />}>
+          <Menu.Item component={PageLink} href="/account" leftSection={<UserRound size={15} />}>
             {t("My account")}
           </Menu.Item>
         )}
-        {isProvider(session) && session.phone && (
-          <Menu.Item component={Link} href={`/t/${session.tenant}/reception`} leftSection={<Headset size={15} />}>
+        {isProvider(session) && session.phone && canOpen(session, workspace) && (
+          <Menu.Item component={PageLink} href={workspace} leftSection={<Headset size={15} />}>
             {t("My workspace")}
           </Menu.Item>
         )}

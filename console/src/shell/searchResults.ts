@@ -26,6 +26,7 @@ import { tenantPath } from "../kit/hooks";
 import { useName, useTenantNames } from "../kit/names";
 import { matchesSearch, withoutGrouping } from "../kit/search";
 import { HUBS } from "./hubs";
+import { canOpen } from "./linkRights";
 import { useMenu } from "./menu";
 import { navEntries } from "./registry";
 
@@ -112,6 +113,7 @@ export function useSearchResults(text: string, tenant?: string) {
     const owner = isProvider(session) && page.detail && customer;
     return { ...page, detail: [owner, guide.data?.purposeOf(page.href, reader)].filter(Boolean).join(" · ") };
   });
-  const results: SearchResult[] = [...pages, ...hits, ...records, ...tasks];
+  const openHits = hits.filter(({ href }) => canOpen(session, href));
+  const results: SearchResult[] = [...pages, ...openHits, ...records, ...tasks];
   return { results, error: query.error ?? guide.error, isLoading: isLoading || (text !== "" && guide.isLoading) };
 }

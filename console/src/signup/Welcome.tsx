@@ -3,7 +3,6 @@
 import { Button, Card, Loader, SimpleGrid, Stack, Text } from "@mantine/core";
 import { CircleAlert, CreditCard, PhoneIncoming } from "lucide-react";
 import { useState } from "react";
-import { Link } from "wouter";
 import { type Schemas, api, useGet, useSession, useTenant } from "../api";
 import { t } from "../i18n";
 import {
@@ -18,6 +17,7 @@ import {
   tenantPath,
   useAction,
 } from "../kit";
+import { PageLink } from "../kit/links";
 import { usePhone } from "../phone";
 import { WELCOME_PATH } from "./visitor";
 
@@ -167,7 +167,7 @@ function NextSteps() {
   return (
     <SimpleGrid cols={{ base: 1, sm: 3 }}>
       {NEXT_STEPS.map(({ page, title, text }) => (
-        <Card key={page} component={Link} href={`${tenantPath(tenant)}/${page}`}>
+        <Card key={page} component={PageLink} href={`${tenantPath(tenant)}/${page}`}>
           <Text fw={600}>{title}</Text>
           <Text size="sm" c="dimmed">
             {text}

@@ -19,7 +19,7 @@ const routeOf = (page: Page): Locator => page.getByRole("region", { name: "Where
 async function makeRoute(): Promise<{ tenant: string; at: string; path: string }> {
   const tenant = await makeTenant();
   const at = `/v1/tenants/${tenant}`;
-  await api.put(`${at}/ring-groups/sales`, { members: [{ number: "101" }] });
+  await api.put(`${at}/ring-groups/sales`, { members: [{ to: "101" }] });
   await api.put(`${at}/queues/support`, { agents: ["102"] });
   await api.put(`${at}/flows/main`, { start: "hours", steps: STEPS });
   await api.put(`${at}/numbers/600`, { to: { flow: "main" } });

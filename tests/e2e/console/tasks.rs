@@ -70,6 +70,7 @@ specs! {
     ledger: "ledger" in start_with_sample_data,
     legal: "legal" in start,
     line_test: "line-test" in start,
+    links: "links" in start_with_sample_data,
     mailboxes: "mailboxes" in start,
     media_faults: "media-faults" in start,
     menus: "menus" in start,

@@ -26,6 +26,7 @@ export function ScheduledVersions({ deck, notes }: { deck: string; notes: Messag
           {t("On {since}, a version from an earlier import replaces all rates of this sheet.", { since })}
           <ConfirmButton
             size="xs"
+            needs="DELETE /v1/rate-decks/{key}/versions/{version}"
             title={t("Withdraw the version of {since}?", { since })}
             message={t("Its rates will not take effect, even if you cancel this import.")}
             success={t("Version withdrawn")}

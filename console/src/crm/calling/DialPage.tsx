@@ -7,6 +7,7 @@ import { useSearch } from "wouter";
 import { api, useSession } from "../../api";
 import { t } from "../../i18n";
 import { EmptyState, ErrorAlert, Page, Section, formatPhone } from "../../kit";
+import { May } from "../../kit/rights";
 import { usePhone } from "../../phone";
 import { numberIn } from "./links";
 
@@ -25,9 +26,11 @@ function Choice({ tenant, from, to }: { tenant: string; from: string; to: string
         )}
       </Text>
       <Group gap="xs">
-        <Button leftSection={<Phone size={16} />} loading={call.isPending} onClick={() => call.mutate()}>
-          {t("Ring my phone")}
-        </Button>
+        <May to="POST /v1/tenants/{tenant}/calls">
+          <Button leftSection={<Phone size={16} />} loading={call.isPending} onClick={() => call.mutate()}>
+            {t("Ring my phone")}
+          </Button>
+        </May>
         <Button
           variant="default"
           leftSection={<Headset size={16} />}

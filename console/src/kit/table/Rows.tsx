@@ -2,12 +2,12 @@ import { Anchor, Table, UnstyledButton, VisuallyHidden } from "@mantine/core";
 import { useMediaQuery } from "@mantine/hooks";
 import { ArrowDown, ArrowUp, ChevronsUpDown } from "lucide-react";
 import type { MouseEvent, ReactNode } from "react";
-import { Link } from "wouter";
 import { t, verbatim } from "../../i18n";
 import { useCanOpen } from "../canOpen";
 import { orDash } from "../display";
 import { NO_VALUE } from "../format";
 import { useNavigate } from "../hooks";
+import { PageLink } from "../links";
 
 export interface Column<Row> {
   /** Empty for a column of buttons. */
@@ -81,7 +81,7 @@ function BodyRow<Row>({
   const opener = (content: ReactNode) => {
     if (href)
       return (
-        <Anchor component={Link} href={href} className="row-link">
+        <Anchor component={PageLink} href={href} className="row-link">
           {content}
         </Anchor>
       );

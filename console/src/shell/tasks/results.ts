@@ -5,9 +5,9 @@ import { type Session, activeNode } from "../../api";
 import { language, t } from "../../i18n";
 import { tenantPath } from "../../kit/hooks";
 import { matchesSearch } from "../../kit/search";
-import { NEW } from "../../pbx/names";
+import { canOpen } from "../linkRights";
 import { type DescribedEntry, groupByTask } from "../purposes";
-import { type NavEntry, PAGES, activeEntry, isAllowed, navEntries } from "../registry";
+import { type NavEntry, PAGES, activeEntry, navEntries } from "../registry";
 import type { SearchResult } from "../searchResults";
 import { type Match, TaskIndex } from "./rank";
 import { type Places, STAFF_TASKS, TASKS, type Vocabulary } from "./table";
@@ -49,9 +49,7 @@ function pageResult(title: string, page: string, { session, tenant, unpaid }: Re
   const path = page.replace(/\?.*/, "");
   const route = PAGES.find((one) => one.path === (scope ? `/t/:tenant/${path}` : path));
   // A role that may read a page, but does not have it in the menu, does not do its tasks.
-  if (!route || !isAllowed(route, session, scope) || route.nav?.when?.(session, scope) === false) return undefined;
-  // Support has the PUT that creates a resource, but only for changes.
-  if (session.limitedTo && path.endsWith(NEW)) return undefined;
+  if (!route || !canOpen(session, href) || route.nav?.when?.(session, scope) === false) return undefined;
   const entry = activeEntry(navEntries(session, scope), href.replace(/\?.*/, ""));
   const result = { href, icon: entry?.icon ?? ListChecks, kind: t("Task"), label: title, detail: entry?.label };
   if (!unpaid.some((one) => one.href === entry?.href)) return result;
