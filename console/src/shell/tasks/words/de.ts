@@ -40,8 +40,14 @@ export const vocabulary: Vocabulary<TaskId> = {
       mein Konto, Kennwort, Wiederherstellungscodes`,
     softphone: `Ein Softphone oder die Handy-App verbinden
       SIP-Zugangsdaten, QR-Code, Homeoffice`,
+    phonesOnline: `Sehen, welche Telefone online sind
+      Registrierungen, angemeldete Telefone, IP-Adresse des Telefons`,
+    networks: `Eine Nebenstelle auf bestimmte Netze beschränken
+      erlaubte Netze, IP-Beschränkung`,
     browserPhone: `Im Browser telefonieren
       Webtelefon, Wähltastatur`,
+    push: `Anrufe bei geschlossener App erhalten
+      Push-Benachrichtigung, Hintergrund, Sperrbildschirm`,
     provision: `Ein Tischtelefon provisionieren
       Telefon einrichten, Provisionierung, MAC-Adresse`,
     dect: `Eine DECT-Basis oder einen Analogadapter anlegen
@@ -92,6 +98,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       Parallelruf, Telefon und Handy gleichzeitig`,
     fromMobile: `Vom Handy mit der Firmennummer anrufen
       Büronummer, Rückruf aufs Handy`,
+    handover: `Ein laufendes Gespräch aufs Handy oder zurück holen
+      Übergabe, Gespräch mitnehmen`,
     ringTime: `Ändern, wie lange ein Telefon klingelt
       Klingeldauer, Rufdauer, Sekunden, länger`,
     dnd: `„Nicht stören“ ein- oder ausschalten
@@ -158,6 +166,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       Überlauf, Wartezeit, Rückruf, Position ansagen, Nachbearbeitung`,
     agents: `Agenten anmelden, abmelden oder pausieren
       Pause, Agentenstatus`,
+    outcomes: `Ergebniscodes oder die Umfrage einer Warteschlange festlegen
+      Zufriedenheit, Bewertung, Anrufgrund`,
     whisper: `Mithören, einflüstern oder aufschalten
       flüstern, Aufschaltung, reinhören`,
     wallboard: `Warteschlangen auf einem Wallboard zeigen
@@ -168,6 +178,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       Gespräche aufzeichnen, mitschneiden, Anrufe aufnehmen`,
     recordings: `Aufzeichnungen abspielen oder herunterladen
       Mitschnitt, Aufnahme anhören`,
+    siprec: `Anrufe an einen eigenen Aufzeichnungsserver senden
+      externer Rekorder`,
     liveCalls: `Die laufenden Anrufe sehen
       aktive Gespräche, aktuelle Anrufe, auflegen`,
     history: `Sehen, wer angerufen hat

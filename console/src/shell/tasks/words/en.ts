@@ -3,11 +3,12 @@
 import type { StaffTaskId, TaskId, Vocabulary } from "../table";
 
 export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
-  fillers: `a about also always an and another any anyone anything are as at be been being both but by can could do
-    does each else even every for from get give go goes going happens has have how i if in instead into is it its just
-    keep let like make me my need of on one only or other our please possible put really s should so some someone
-    something still t take tell than that the their them then there these they this through to too up us use using
-    want was way we were what when where which while whose why will with without would you your`,
+  fillers: `a able about actually already also always an and another any anybody anyone anything anyway are as at be
+    been being both but by can certain could do does each easily else even every for from get give go goes going
+    happens has have how i if in instead into is it its just keep let like make me my need of on one only or other
+    our particular please possible put really s should so some somebody somehow someone something still t take tell
+    than that the their them then there these they this through to too up us use using want was way we were what when
+    where whether which while whose why will with without would you your`,
   endings: "ings ing ies ed es s e y",
   synonyms: [
     "add create new set setup configure enable define activate",
@@ -37,6 +38,24 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     "automatic automatically auto",
     "center centre",
     "analog analogue",
+    "disable deactivate off",
+    "report statistics stats analytics reporting",
+    "export download extract",
+    "import upload load",
+    "choose select specify",
+    "limit cap maximum max",
+    "allow permit",
+    "notification notify",
+    "password passcode credentials",
+    "console portal GUI UI interface",
+    "app application",
+    "international abroad overseas foreign",
+    "concurrent parallel",
+    "duration length",
+    "wrong incorrect",
+    "anonymous unknown",
+    "supervisor manager",
+    "administrator admin",
   ],
   tasks: {
     setUp: `Set up a new office
@@ -50,10 +69,11 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       delete extension, delete user, leaver, left the company, offboarding, replace user, successor,
       reassign extension`,
     editExtensions: `Change one or several extensions
-      rename extension, display name, extension name, bulk edit, SIP password, extension password, secret`,
+      rename extension, display name, extension name, bulk edit, SIP password, extension password, secret,
+      export extensions, list of extensions, change extension number, renumber, disable extension`,
     users: `Invite a user, or change a role
       permissions, rights, access, administrator, admin, supervisor, user portal, web login, user sees calls,
-      user sees recordings, limit access, privileges`,
+      user sees recordings, limit access, privileges, add administrator, user account, read only user`,
     resetLogin: `Reset a user's password or second factor
       forgot password, lost password, locked out, cannot log in, 2FA, MFA`,
     ownLogin: `Change your password or two-factor authentication
@@ -61,8 +81,15 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     softphone: `Connect a softphone or the mobile app
       SIP credentials, SIP settings, QR code, Android, iPhone, iOS, Zoiper, Linphone, Groundwire, work from home,
       remote phone, several phones on one extension`,
+    phonesOnline: `See which phones are online
+      registered phones, registrations, phone IP address, user agent, connected phones, extension status,
+      phone status, peers`,
+    networks: `Let an extension register only from some networks
+      allowed networks, IP restriction, IP whitelist, permit deny, ACL, subnet, block registration by IP`,
     browserPhone: `Call from the browser
       web phone, WebRTC, web client, keypad, dialpad, headset`,
+    push: `Get calls while the app is closed
+      push notification, background, locked screen, sleeping phone, PWA`,
     provision: `Provision a desk phone
       add phone, auto provisioning, zero touch, MAC address, DHCP option 66, template, endpoint manager, Yealink,
       Polycom, Poly, Grandstream, Snom, Fanvil, Cisco, reboot phone, resync, configuration file`,
@@ -84,21 +111,25 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       destination, point number, route number, send number`,
     ringGroup: `Create a ring group
       hunt group, hunting, call group, ring all, ring several phones, simultaneous ring, sequential ring, round robin,
-      same time, team, department, ring in order, ring together, ring extensions`,
+      same time, team, department, ring in order, ring together, ring extensions, ring one after another,
+      ring everybody, external number in group`,
     groupFallback: `Change a ring group's members or its fallback
-      hunt group, nobody answers, no answer, unanswered, group timeout, group overflow, log out of group`,
+      hunt group, nobody answers, no answer, unanswered, group timeout, group overflow, log out of group, add member,
+      remove member, skip busy member, group voicemail`,
     callLabel: `Show which group or number was called
       caller name prefix, CID prefix, distinctive ring, ringtone, ring tone, Alert-Info`,
     hours: `Route calls by business hours
       opening hours, office hours, working hours, after hours, out of hours, time condition, time group, time of day,
-      schedule, closed, weekend, evening, lunch, day of week, night, open`,
+      schedule, closed, weekend, evening, lunch, day of week, night, open, morning, afternoon, o'clock, shift,
+      Saturday, Sunday, Monday to Friday, time based routing, time range`,
     holidays: `Close on holidays
-      public holiday, bank holiday, holiday list, closed days, closure, Christmas, specific date`,
+      public holiday, bank holiday, holiday list, closed days, closure, Christmas, specific date, national holiday,
+      calendar of holidays, New Year, Easter`,
     nightMode: `Close by hand with a night mode
       day night, night service, night switch, call flow control, toggle, override hours, manually, close early`,
     menu: `Create an IVR menu
       auto attendant, digital receptionist, virtual receptionist, voice menu, phone tree, press 1, options, submenu,
-      invalid option, IVR timeout, press a key`,
+      invalid option, IVR timeout, press a key, DTMF choice, repeat menu, multi level, language choice`,
     dialByName: `Let callers dial a name or an extension
       dial by name, name directory, direct dial from IVR`,
     byCaller: `Route calls by who is calling
@@ -108,19 +139,24 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     audio: `Upload or record a greeting
       announcement, prompt, system recording, audio file, WAV, MP3, welcome message, text to speech, TTS`,
     holdMusic: `Change the music on hold
-      MOH, hold music, waiting music, upload music`,
+      MOH, hold music, waiting music, upload music, on hold, MP3 on hold, audio file on hold, playlist, ringback`,
     language: `Change the language of prompts
       voice, German, French, Spanish, translation`,
     block: `Block a caller
-      blocklist, blacklist, block number, spam, robocall, nuisance, telemarketer, unwanted, reject anonymous`,
+      blocklist, blacklist, block number, spam, robocall, nuisance, telemarketer, unwanted, reject anonymous,
+      block last caller, block who called, block inbound calls, block by prefix, hidden number, withheld`,
 
     forward: `Forward calls
       call forwarding, diversion, forward to mobile, forward to external number, busy, no answer, unreachable,
-      offline, vacation, CFU, send calls elsewhere, forward to voicemail`,
+      offline, vacation, CFU, send calls elsewhere, forward to voicemail, forward when busy, forward when offline,
+      exceptions, boss secretary`,
     followMe: `Ring a mobile too
-      find me follow me, followme, twinning, simultaneous ring, mobile hours, desk phone and mobile`,
+      find me follow me, followme, twinning, simultaneous ring, mobile hours, desk phone and mobile, confirm call,
+      accept call, press 1 to accept, answer confirmation, mobile voicemail answers`,
     fromMobile: `Call from your mobile with the company's number
       callback to mobile, business number, office number`,
+    handover: `Move a live call to your mobile, or back
+      handover, call flip, call pull, switch phones during a call, continue call on mobile`,
     ringTime: `Change how long a phone rings
       ring time, ring timeout, number of rings, seconds before voicemail, longer, dial timeout`,
     dnd: `Turn do not disturb on or off
@@ -133,7 +169,7 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       presence, status, BLF, receptionist, operator panel, switchboard, attendant console, busy, available`,
     transfer: `Transfer a call
       blind transfer, attended transfer, warm transfer, cold transfer, transfer to voicemail, pass call, hand over,
-      hold a call`,
+      hold a call, transfer to external number, transfer returns, recall, consult`,
     park: `Park or retrieve a call
       call parking, parking lot, slot, orbit, unpark, valet`,
     pickup: `Pick up a colleague's call
@@ -144,7 +180,7 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       page all phones, page everyone, broadcast, overhead, loudspeaker, speaker, tannoy, public address`,
     conference: `Create a conference
       conference room, conference bridge, conference PIN, meeting, meetme, moderator, participants, three way call,
-      conference call, mute participant`,
+      conference call, mute participant, invite participants, lock conference, record conference, kick, merge calls`,
     codes: `See or change the feature codes
       star codes, dial codes, service codes, call return, redial`,
     wakeUp: `Schedule a call
@@ -153,7 +189,8 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       click to call, click to dial, click2call, tel link`,
     callerId: `Set the caller ID of outbound calls
       outbound caller ID, callerid, CID, CLI, CLIP, outbound number, present number, show number, wrong number shown,
-      caller ID per extension, choose number to call from, number to call out with, dial out line, DOD`,
+      caller ID per extension, choose number to call from, number to call out with, dial out line, DOD,
+      original caller ID, caller ID of forwarded calls, outbound caller name`,
     withhold: `Withhold your number
       hide number, hide caller ID, block caller ID, anonymous, private number, CLIR`,
     barring: `Restrict what an extension may dial
@@ -169,9 +206,10 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     voicemail: `Turn an extension's voicemail on or off
       add voicemail, disable voicemail, answering machine, answerphone, personal mailbox`,
     playVoicemail: `Listen to voicemail
-      check voicemail, messages, visual voicemail, delete voicemail, download voicemail, MWI, message waiting`,
+      check voicemail, messages, visual voicemail, delete voicemail, download voicemail, MWI, message waiting,
+      forward voicemail, save voicemail, pass on a message`,
     voicemailMail: `Send voicemail by e-mail
-      voicemail to email, voicemail notification, attachment`,
+      voicemail to email, voicemail notification, attachment, several addresses, delete after email, audio attachment`,
     voicemailGreeting: `Change a voicemail greeting
       away greeting, busy greeting, unavailable message, temporary greeting, out of office, vacation`,
     voicemailPin: `Set the PIN for voicemail
@@ -185,27 +223,35 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     sendFax: `Send a fax
       outbound fax, PDF`,
     sms: `Send and read text messages
-      SMS, texting, chat, instant messaging`,
+      SMS, texting, chat, instant messaging, MMS, text a customer, SMS to extension`,
 
     queue: `Create a queue
       call queue, ACD, call center, contact center, ring strategy, skills, distribute calls, longest idle, tiers`,
     queueWait: `Change what happens while callers wait in a queue
       overflow, maximum wait, queue timeout, queue callback, announce position, periodic announcement, priority,
       wrap-up, survey, place in line, people waiting, all agents busy, exit key, leave a message, leave queue by key,
-      hold time`,
+      hold time, estimated wait, queue full, no agents, virtual queue`,
     agents: `Log agents in or out, or pause them
-      agent login, agent logout, join queue, leave queue, break, dynamic agent, queue members, add agent, agent status`,
+      agent login, agent logout, join queue, leave queue, break, dynamic agent, queue members, add agent,
+      agent status, pause in queue, unpause, agent state`,
+    outcomes: `Set a queue's outcome codes or survey
+      disposition, wrap-up code, call result, agent note, satisfaction, rating, feedback, CSAT, rate the call`,
     whisper: `Monitor, whisper or barge
       listen in on agent, spy, ChanSpy, eavesdrop, coach agent, supervisor, silent monitoring, take over agent call`,
     wallboard: `Show queues on a wallboard
       wall display, TV, live dashboard, real time, callers waiting`,
     queueReports: `Report on queues and agents
-      queue statistics, service level, SLA, abandoned, wait time, agent performance, scheduled report`,
+      queue statistics, service level, SLA, abandoned, wait time, agent performance, scheduled report, queue report,
+      agent report, calls per agent, pause time`,
     record: `Turn call recording on or off
       record calls, record automatically, on demand recording, record extension, record queue, record agent,
-      pause recording, recording announcement`,
+      pause recording, recording announcement, record all calls, record inbound, record outbound, start recording,
+      stereo`,
     recordings: `Play or download call recordings
-      listen to recording, find recording, recorded calls, missing recording, export recordings`,
+      listen to recording, find recording, recorded calls, missing recording, export recordings, delete recording,
+      recording format`,
+    siprec: `Send calls to your own recording server
+      SIPREC, external recorder, compliance recording`,
     liveCalls: `See the calls in progress
       live calls, active calls, current calls, ongoing, right now, channels, hang up, stuck call`,
     history: `See who has called
@@ -216,14 +262,16 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       CDR, call detail records, export call history, call log, CSV, Excel, download, carrier of a call,
       trunk of a call, call duration, call cost, filter calls`,
     usage: `Report on calls, minutes and charges
-      usage, traffic, statistics, analytics, call volume, per extension, ASR, ACD`,
+      usage, traffic, statistics, analytics, call volume, per extension, ASR, ACD, report, chart, graph, busiest hour,
+      calls per day, count calls, total minutes`,
 
     failedCall: `Find out why a call failed
       cannot call out, outbound not working, call rejected, hangup cause, error, circuits busy, dropped, disconnected,
       403, 404, 486, 488, 503`,
     testRoute: `Test where a call would go
       route tester, simulate, inbound not working, not receiving calls, phone not ringing, straight to voicemail,
-      wrong destination`,
+      wrong destination, which trunk, which route, which carriers are tried, rate lookup, price of a number,
+      rate simulator, dry run`,
     registration: `Find out why a phone does not register
       registration failed, softphone, offline, unregistered, unreachable, authentication, unauthorized, 401, 408`,
     noAudio: `Find out why a call has no audio
@@ -240,7 +288,8 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     timeZone: `Set the time zone or the SIP domain
       timezone, wrong time, clock, daylight saving, realm`,
     limits: `Limit spending and concurrent calls
-      toll fraud, hacked, spend limit, credit limit, simultaneous calls, maximum channels, quota`,
+      toll fraud, hacked, spend limit, credit limit, simultaneous calls, maximum channels, quota,
+      maximum call duration, daily limit, limit minutes`,
 
     buyNumber: `Buy a number
       new number, order DID, toll-free, local number`,
@@ -251,7 +300,7 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     mandate: `Pay by direct debit
       direct debit, SEPA, mandate, Bacs, ACH, IBAN`,
     invoices: `Get an invoice
-      bill, receipt, statement, credit note, billing`,
+      bill, receipt, statement, credit note, billing, download invoice, invoice PDF, billing address`,
     shop: `Change the plan, or order a phone
       upgrade plan, downgrade, subscription, add-on, buy phone`,
     crm: `Connect a CRM
@@ -261,7 +310,7 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     sso: `Set up single sign-on
       SSO, OIDC, OpenID Connect, OAuth, Entra ID, Azure AD, Google login`,
     api: `Give a program access to the API
-      API key, API token, REST, script, originate`,
+      API key, API token, REST, script, originate, read CDRs by API, third party, integrate application, AMI, ARI`,
     webhooks: `Send events to a URL
       webhook, HTTP notification, call events`,
     voiceAgent: `Connect a voice agent
@@ -272,7 +321,8 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     addCustomer: `Add a customer
       multi tenant, new domain, new company, separate companies`,
     rates: `Set or import call rates
-      rate deck, rate sheet, rate card, tariff, price per minute, markup, billing increment`,
+      rate deck, rate sheet, rate card, tariff, price per minute, markup, billing increment, upload rates,
+      connection fee, per second, rounding, minimum duration, prefix rate, effective date`,
     plans: `Define a plan
       package, bundle, free minutes, included minutes, monthly fee, recurring`,
     resale: `Set a reseller's prices
@@ -286,11 +336,16 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
 
     addTrunk: `Add a SIP trunk
       trunk, connect carrier, gateway, VoIP provider, trunk registration, IP authentication, SIP provider, SIP line,
-      connect to PSTN`,
+      connect to PSTN, trunk channels, limit trunk, calls per second, trunk credentials`,
+    carrierBill: `Check a carrier's bill
+      carrier invoice, dispute, compare CDRs, overcharged`,
     checkTrunk: `Check or test a trunk
       trunk down, trunk status, trunk not registering, carrier unreachable`,
     lcr: `Choose carriers by cost, with failover
-      least cost routing, LCR, fail over, backup trunk, second carrier, trunk priority, load balancing`,
+      least cost routing, LCR, fail over, backup trunk, second carrier, trunk priority, load balancing,
+      order of carriers, try next carrier, cheapest, trunk group, route by prefix`,
+    screening: `Screen callers for all customers
+      global blacklist, do not originate, DNO, invalid caller ID, spoofed`,
     numberFormat: `Set a trunk's number formats and headers
       E164, plus sign, country code, normalize, rewrite caller number, P-Asserted-Identity, PAI, From header`,
     customerPbx: `Connect a customer's own PBX
@@ -299,12 +354,25 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       attestation, spam likely, verstat`,
     inventory: `Add DIDs to the inventory
       number range, number block, import numbers, stock`,
+    smsGateway: `Connect an SMS gateway
+      SMPP, Twilio, Telnyx, SMS carrier, SMS price`,
+    tollFree: `Charge for inbound calls
+      inbound billing, inbound rates, DID billing per minute, toll-free, freephone, 800`,
+    suppliers: `Connect a supplier of numbers
+      DID supplier, number API, order from carrier`,
     products: `Price numbers, add-ons and handsets
       product, catalogue, DID fee, monthly fee, setup fee, bill for DID`,
     gateways: `Accept card payments
       payment gateway, Stripe`,
+    currencies: `Set an exchange rate
+      currency, multi currency, conversion, euro, dollar`,
+    ledger: `Change a customer's balance
+      credit a customer, refund, manual payment, one-off charge, write off, adjustment, ledger, postpaid,
+      credit limit, negative balance, prepay, postpay`,
     dunning: `Remind and suspend customers who do not pay
       dunning, overdue, unpaid`,
+    standing: `Suspend, freeze or delete a customer
+      disable customer, block customer, lock account, reactivate, terminate`,
     tax: `Set up invoicing and tax
       VAT, invoice issuer, generate invoices, invoice number`,
     taxRules: `Set the tax rate of a country or state
@@ -323,22 +391,34 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       agreed price, special price, free months, rebate`,
     bank: `Reconcile a bank account
       bank statement, reconciliation, bank balance, payout, CAMT, MT940`,
+    accounting: `Export the accounts
+      accounting, journal, bookkeeping, close the month, receivables, tax report`,
     signUp: `Let customers sign up
       signup, self service, online registration`,
     migrate: `Import a customer from another system
       migration, migrate, FreePBX, FusionPBX, 3CX, Asterisk`,
+    applyFile: `Keep the configuration in a file
+      YAML, apply, CLI, command line, Ansible, export configuration, infrastructure as code`,
+    moveTenant: `Move a customer to another cluster
+      export customer, customer archive, copy customer, clone`,
     overrides: `Add a vendor's setting to provisioned phones
       phone override, custom config, provisioning template, parameter, display label, screen, wallpaper, NTP`,
     mailRelay: `Set the server that sends e-mail
       SMTP, mail relay, mail server, email not sent, sender address, Gmail`,
     staff: `Add staff, and choose their roles
       operator, support, read only, administrator`,
+    viewAs: `View the console as a user
+      impersonate, log in as customer, log in as user, emulate`,
     bans: `Lift the ban of an IP address
       fail2ban, unban, unblock IP, blocked IP, brute force, intrusion, scanner`,
     firmware: `Update the phones' firmware
       upgrade phones`,
     retention: `Choose how long data is kept
       retention, delete old, clean up, expire, disk space`,
+    legal: `Answer a legal request
+      subpoena, warrant, lawful interception, legal hold, disclosure, police`,
+    cdrFeed: `Feed CDRs to another system
+      CDR feed, CDR to database, PostgreSQL, external billing, daily CDR file`,
     storage: `Store recordings in S3
       object store, bucket, cloud storage, archive, disk full`,
     cluster: `Check the cluster
@@ -353,11 +433,19 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       TLS, SRTP, encryption, secure`,
     firewall: `Open the firewall's ports
       port forwarding, SIP port, RTP range, 5060`,
+    turn: `Set up a TURN server
+      STUN, ICE, coturn, relay for browsers`,
+    proxy: `Put a proxy before the cluster
+      reverse proxy, nginx, Traefik, load balancer, Kamailio, OpenSIPS, SBC, outbound proxy`,
+    nat: `Run a node behind NAT or in a cloud
+      public IP, external IP, private IP, AWS, Hetzner, elastic IP, advertised address, IPv6`,
     backup: `Back up and restore the cluster
       backup, disaster recovery, snapshot, new server`,
     upgrade: `Upgrade Tandem
       update software, new version, release`,
     install: `Install a cluster
       installation, Debian, Docker, container, deploy`,
+    sizing: `Size the servers
+      capacity, hardware requirements, CPU, memory, RAM, performance, scale, calls per server`,
   },
 };

@@ -36,8 +36,14 @@ export const vocabulary: Vocabulary<TaskId> = {
       mi cuenta, doble factor, códigos de recuperación`,
     softphone: `Conectar un softphone o la aplicación móvil
       credenciales SIP, código QR, teletrabajo`,
+    phonesOnline: `Ver qué teléfonos están conectados
+      teléfonos registrados, dirección IP del teléfono`,
+    networks: `Limitar una extensión a ciertas redes
+      redes permitidas, restricción de IP`,
     browserPhone: `Llamar desde el navegador
       teléfono web, teclado, auriculares`,
+    push: `Recibir llamadas con la aplicación cerrada
+      notificación push, segundo plano, pantalla bloqueada`,
     provision: `Aprovisionar un teléfono de mesa
       añadir teléfono, aprovisionamiento, dirección MAC`,
     dect: `Añadir una base DECT o un adaptador analógico
@@ -88,6 +94,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       sígueme, timbre simultáneo`,
     fromMobile: `Llamar desde su móvil con el número de la empresa
       número de la oficina`,
+    handover: `Pasar una llamada en curso al móvil
+      continuar la llamada, cambiar de teléfono`,
     ringTime: `Cambiar cuánto tiempo suena un teléfono
       tiempo de timbre, número de tonos, segundos`,
     dnd: `Activar o desactivar «No molestar»
@@ -154,6 +162,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       desbordamiento, espera máxima, devolución de llamada, anunciar posición`,
     agents: `Conectar, desconectar o pausar agentes
       pausa, estado del agente, salir de la cola`,
+    outcomes: `Definir los códigos de resultado o la encuesta de una cola
+      tipificación, satisfacción, valoración`,
     whisper: `Escuchar, susurrar o intervenir
       susurro, escucha silenciosa, espiar, intrusión`,
     wallboard: `Mostrar las colas en un panel
@@ -164,6 +174,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       grabar llamadas, grabar conversaciones`,
     recordings: `Reproducir o descargar grabaciones
       escuchar grabación, llamadas grabadas`,
+    siprec: `Enviar las llamadas a su servidor de grabación
+      grabador externo`,
     liveCalls: `Ver las llamadas en curso
       llamadas activas, en directo, colgar`,
     history: `Ver quién ha llamado

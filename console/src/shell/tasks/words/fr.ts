@@ -37,8 +37,14 @@ export const vocabulary: Vocabulary<TaskId> = {
       mon compte, deux facteurs, codes de secours`,
     softphone: `Connecter un softphone ou l’application mobile
       identifiants SIP, code QR, télétravail`,
+    phonesOnline: `Voir quels téléphones sont en ligne
+      téléphones enregistrés, adresse IP du téléphone`,
+    networks: `Limiter un poste à certains réseaux
+      réseaux autorisés, restriction IP`,
     browserPhone: `Appeler depuis le navigateur
       téléphone web, clavier, casque`,
+    push: `Recevoir les appels quand l’application est fermée
+      notification push, arrière-plan, écran verrouillé`,
     provision: `Provisionner un téléphone de bureau
       ajouter un téléphone, provisionnement, adresse MAC`,
     dect: `Ajouter une base DECT ou un adaptateur analogique
@@ -89,6 +95,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       sonnerie simultanée, suivez-moi, jumelage`,
     fromMobile: `Appeler de votre mobile avec le numéro de l’entreprise
       numéro du bureau, numéro professionnel`,
+    handover: `Basculer un appel en cours vers le mobile
+      reprendre l’appel, changer de téléphone`,
     ringTime: `Changer la durée de sonnerie
       nombre de sonneries, délai, secondes`,
     dnd: `Activer ou désactiver « Ne pas déranger »
@@ -155,6 +163,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       débordement, attente maximale, rappel, annoncer la position, post-appel`,
     agents: `Connecter, déconnecter ou mettre en pause des agents
       état des agents, quitter la file`,
+    outcomes: `Définir les codes de résultat ou l’enquête d’une file
+      qualification, satisfaction, évaluation`,
     whisper: `Écouter, chuchoter ou intervenir
       écoute discrète, double écoute, chuchotement, souffler, intrusion`,
     wallboard: `Afficher les files sur un écran de supervision
@@ -165,6 +175,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       enregistrer les appels, enregistrer les conversations`,
     recordings: `Écouter ou télécharger des enregistrements
       appels enregistrés, réécouter`,
+    siprec: `Envoyer les appels à votre serveur d’enregistrement
+      enregistreur externe`,
     liveCalls: `Voir les appels en cours
       appels actifs, en direct, raccrocher`,
     history: `Voir qui a appelé
