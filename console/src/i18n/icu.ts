@@ -61,7 +61,8 @@ export function formatterFor(language: string): (message: Message, values: Value
   /** `count` is the value of the plural around the message, which `#` stands for. */
   const format = (message: Message, values: Values, count?: number): unknown[] => {
     const literal = (text: string): string => (text === "#" && count !== undefined ? numbers.format(count) : text);
-    return joinStrings(message.flatMap((part) => (typeof part === "string" ? literal(part) : fill(part, values, count))));
+    const parts = message.flatMap((part) => (typeof part === "string" ? literal(part) : fill(part, values, count)));
+    return joinStrings(parts);
   };
 
   const fill = ({ name, type, options }: Placeholder, values: Values, count?: number): unknown => {

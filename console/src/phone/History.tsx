@@ -61,7 +61,8 @@ export function Entry({ call, extension, action, prefix }: EntryProps): ReactEle
   const Icon = isMissed ? PhoneMissed : isIncoming ? PhoneIncoming : PhoneOutgoing;
   const tenant = useSession().tenant ?? "";
   const [nameOf, contact] = [useCalleeNames(tenant), useContactName(tenant, isIncoming ? undefined : call.dialled)];
-  const [number, name] = isIncoming ? [call.from, call.from_name] : [call.dialled, contact ?? nameOf(call.dialled_name)];
+  const callee = contact ?? nameOf(call.dialled_name);
+  const [number, name] = isIncoming ? [call.from, call.from_name] : [call.dialled, callee];
   const dial = (): void => send({ type: "dial", number, prefix });
   return (
     <Group component="li" gap="xs" wrap="nowrap" py={4}>

@@ -21,6 +21,7 @@ export function canOpen(session: Session, href: string): boolean {
   // It leads each role to its start page.
   if (path === "/") return true;
   const route = ROUTES.find(({ pattern }) => pattern.test(path))?.page.path;
-  const isOpen = (page: PageRoute): boolean => isAllowed(page, session, tenantOfPath(path)) && !isRefused(page, session);
+  const isOpen = (page: PageRoute): boolean =>
+    isAllowed(page, session, tenantOfPath(path)) && !isRefused(page, session);
   return route === undefined || PAGES.some((page) => page.path === route && isOpen(page));
 }
