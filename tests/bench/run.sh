@@ -16,7 +16,7 @@ target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=${BENCH_BIN:-$target/release}
 phones=$bin/tandem-phones
 only=${BENCH_ONLY:-register idle calls ladder sustained tenants relay browser media streams commits failover takeover
-    detection binary wakeups population backup avalanche storage scrub lists reports queues import}
+    detection binary wakeups population backup avalanche storage scrub lists reports queues impact import}
 rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
 if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
 rounds=${BENCH_ROUNDS:-$rounds} kills=${BENCH_KILLS:-$kills} window_s=${BENCH_WINDOW:-4}
@@ -600,6 +600,7 @@ bench_import() {
 }
 
 . tests/bench/gaps.sh
+. tests/bench/impact.sh
 . tests/bench/lab/part.sh
 . tests/bench/provider/part.sh
 
