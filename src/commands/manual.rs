@@ -34,6 +34,8 @@ const PAGES: &[(&str, &str)] = &[
     ("feature-codes", include_str!("../../docs/reference/feature-codes.md")),
     ("call-flows", include_str!("../../docs/guide/call-flows.md")),
     ("ring-groups", include_str!("../../docs/guide/ring-groups.md")),
+    ("rotas", include_str!("../../docs/guide/rotas.md")),
+    ("effect-of-a-change", include_str!("../../docs/guide/effect-of-a-change.md")),
     ("queues", include_str!("../../docs/guide/queues.md")),
     ("queue-reports", include_str!("../../docs/guide/queue-reports.md")),
     ("conferences-recording-fax", include_str!("../../docs/guide/conferences-recording-fax.md")),
