@@ -21,7 +21,8 @@ fn phones<const N: usize>(demo: &Demo, nodes: [u8; N]) -> ([Account; N], [Phone;
 }
 
 fn put(demo: &Demo, path: &str, body: &Value) {
-    let (status, text) = demo.request(1, "PUT", &format!("/v1/tenants/acme/{path}"), &body.to_string()).expect("an answer");
+    let (status, text) =
+        demo.request(1, "PUT", &format!("/v1/tenants/acme/{path}"), &body.to_string()).expect("an answer");
     assert_eq!(status, 200, "{text}");
 }
 
@@ -29,7 +30,10 @@ fn put(demo: &Demo, path: &str, body: &Value) {
 fn upload(demo: &Demo, name: &str) {
     let file = demo.dir.join("recording.wav");
     std::fs::write(&file, demo.download(1, "/v1/prompt-sets/es/goodbye")).expect("the demo's directory");
-    assert_eq!(demo.cli(1, &["objects", "put", "--tenant", "acme", name, file.to_str().expect("a path")]).0, 0);
+    assert_eq!(
+        demo.cli(1, &["objects", "put", "--tenant", "acme", name, file.to_str().expect("a path")]).0,
+        0
+    );
 }
 
 fn auto_answer(phone: &mut Phone, within: Duration) -> Call {
@@ -58,7 +62,8 @@ fn a_rota_escalates_from_the_person_on_call_and_the_calls_note_outlasts_its_node
     carla.hang_up(&mut inc);
     ann.await_bye(&out);
 
-    let call = eventually(SOON, "the call's history", || demo.items(2, "/v1/tenants/acme/interactions").pop());
+    let call =
+        eventually(SOON, "the call's history", || demo.items(2, "/v1/tenants/acme/interactions").pop());
     let path = format!("/v1/tenants/acme/interactions/{}", call["id"].as_str().expect("an ID"));
     for note in ["first", "Sent an engineer"] {
         let body = json!({"outcome": "solved", "note": note}).to_string();
@@ -106,7 +111,8 @@ fn a_recorded_emergency_page_passes_dnd_and_ends_another_page() {
     let calls = [&c.number, &d.number];
     let rooms = json!([{"name": "all", "pages": true, "calls": calls},
         {"name": "alarm", "pages": true, "calls": calls, "plays": "lockdown", "emergency": true}]);
-    let numbers = json!([{"number": "803", "to": {"room": "all"}}, {"number": "804", "to": {"room": "alarm"}}]);
+    let numbers =
+        json!([{"number": "803", "to": {"room": "all"}}, {"number": "804", "to": {"room": "alarm"}}]);
     demo.apply(&json!({"tenants": [{"name": "acme", "rooms": rooms, "numbers": numbers}]}));
     put(&demo, &format!("reach/{}", d.number), &json!({"do_not_disturb": true}));
     demo.await_applied();

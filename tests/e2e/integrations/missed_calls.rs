@@ -21,11 +21,14 @@ fn each_missed_call_is_mailed_and_only_a_domestic_mobile_gets_one_text() {
     let (smsc, texter, mail) = (Smsc::start(&demo, false), Texter(&demo, 2), MailServer::start("missed"));
     texter.create();
     let notices = json!({"emails": ["office@texter.example"], "text": "Sorry that we missed you."});
-    let mut pstn = add_carrier(&demo, json!({
-        "sms_gateways": [smsc.gateway],
-        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", mail.port), "from": "pbx@provider.example"}],
-        "tenants": [{"name": "texter", "numbers": [{"number": DID, "missed_calls": notices}]}],
-    }));
+    let mut pstn = add_carrier(
+        &demo,
+        json!({
+            "sms_gateways": [smsc.gateway],
+            "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", mail.port), "from": "pbx@provider.example"}],
+            "tenants": [{"name": "texter", "numbers": [{"number": DID, "missed_calls": notices}]}],
+        }),
+    );
     smsc.await_count("binds", 1);
     demo.await_applied();
     assert_eq!(smsc.deliver(STOPPED, json!({"short_message": "STOP"})), 0);
@@ -53,7 +56,10 @@ fn each_missed_call_is_mailed_and_only_a_domestic_mobile_gets_one_text() {
     let mails = eventually(PATIENCE, "five e-mails", || Some(mail.mails()).filter(|all| all.len() >= 5));
     let mut subjects = Vec::from_iter(mails.iter().map(|one| header(one, "Subject")));
     subjects.sort_unstable();
-    assert_eq!(subjects, [LANDLINE, MOBILE, MOBILE, STOPPED, ABROAD].map(|from| format!("Missed call from {from}")));
+    assert_eq!(
+        subjects,
+        [LANDLINE, MOBILE, MOBILE, STOPPED, ABROAD].map(|from| format!("Missed call from {from}"))
+    );
     eventually(PATIENCE, "the text", || smsc.submissions(MOBILE).pop());
     eventually(PATIENCE, "no task is left", || demo.items(1, "/v1/tasks").is_empty().then_some(()));
     let texts = [MOBILE, STOPPED, SERVED, LANDLINE, ABROAD].map(|to| smsc.submissions(to).len());
