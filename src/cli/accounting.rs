@@ -81,6 +81,24 @@ pub(crate) enum AccountingCommand {
         #[command(flatten)]
         books: BooksArgs,
     },
+    /// Show the customers and their monthly fees at the end of each month, with the new and the lost ones
+    #[command(after_help = "Example:\n  tandem accounting revenue")]
+    Revenue(Remote),
+    /// List the customers that have left, by month
+    #[command(after_help = "Example:\n  tandem accounting lost-customers")]
+    LostCustomers(Remote),
+    /// Show each customer's margin in a month, with its fees and the cost of its numbers
+    #[command(after_help = "Example:\n  tandem accounting margins --month 2027-01")]
+    Margins {
+        /// The month. Default: the running one
+        #[arg(long, value_name = "YYYY-MM")]
+        month: Option<String>,
+        /// The IANA time zone in which calls and sales are dated. Default: UTC
+        #[arg(long, value_name = "ZONE")]
+        timezone: Option<String>,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Sum the taxes and surcharges of the invoices that are dated in a period
     #[command(after_help = "Example:\n  tandem accounting tax --since 2027-01-01 --until 2027-04-01")]
     Tax {

@@ -46,6 +46,30 @@ const TAX: Fields = &[
     "amount",
     "country",
 ];
+const REVENUE: Fields = &[
+    "month",
+    "customers",
+    "recurring",
+    "new_customers",
+    "new_recurring",
+    "lost_customers",
+    "lost_recurring",
+    "changed_recurring",
+    "currency",
+];
+const LOST: Fields = &["month", "tenant", "recurring", "currency"];
+const MARGIN: Fields = &[
+    "tenant",
+    "recurring",
+    "calls",
+    "other",
+    "recurring_cost",
+    "call_cost",
+    "margin",
+    "currency",
+    "uncosted_calls",
+    "uncosted_numbers",
+];
 const CLOSING: Fields = &["issuer", "reseller", "until"];
 const UNASSIGNED: Fields =
     &["id", "amount", "currency", "payer", "text", "reason", "suggested_tenant", "similar_to"];
@@ -82,6 +106,19 @@ pub(super) fn run(command: AccountingCommand) -> anyhow::Result<()> {
         AccountingCommand::Receivables { end, books } => {
             books.list("/v1/reports/receivables", end.query(), RECEIVABLE)
         }
+        AccountingCommand::Revenue(remote) => {
+            list(&remote, "/v1/reports/recurring-revenue", &[], usize::MAX, REVENUE)
+        }
+        AccountingCommand::LostCustomers(remote) => {
+            list(&remote, "/v1/reports/lost-customers", &[], usize::MAX, LOST)
+        }
+        AccountingCommand::Margins { month, timezone, remote } => list(
+            &remote,
+            "/v1/reports/margins",
+            &[("month", month), ("timezone", timezone)],
+            usize::MAX,
+            MARGIN,
+        ),
         AccountingCommand::Tax { period, jurisdictions, by_country, books } => {
             let mut query = [period.query(), flag("jurisdictions", jurisdictions)].concat();
             query.push(("by", by_country.then(|| "country".to_owned())));

@@ -8,3 +8,4 @@ mod orders;
 mod plans;
 mod ports;
 mod resale;
+mod revenue;

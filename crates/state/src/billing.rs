@@ -77,8 +77,9 @@ pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
 pub use claims::{Claims, Creditor, CreditorBalance, UnpaidSince};
 pub use contract::{
     AgreedPrice, BundleBalance, BundleUnit, BundleUse, CallPriceNotice, Charged, Contracts, DatedPrice,
-    Destination, Discount, MinimumTerm, MinuteBundle, Notice, NoticeGiver, PriceNotice, Repricing, Returned,
-    Settlement, TermKind, TermLine, TerminationQuote,
+    Destination, Discount, MinimumTerm, MinuteBundle, MonthEnd, Notice, NoticeGiver, PriceNotice,
+    RecurringAmounts, RecurringByCustomer, RecurringRevenue, Repricing, Returned, Settlement, TermKind,
+    TermLine, TerminationQuote,
 };
 pub use dating::DatedLink;
 pub use day::{Day, LocalDay, LocalDays};
@@ -149,6 +150,11 @@ subject_tables! {
                 Owner::Key(|tenant| (tenant, NodeId(0))),
                 Bound::Rule("a tenant has one row for each node"),
                 Travel::Stays("it is about this cluster");
+            /// The customers at the end of the last months, by each month's first day. The rows outlive a tenant.
+            1022 month_ends: OrdMap<(Day, TenantId), MonthEnd> =>
+                Owner::Provider,
+                Bound::Rule("a tenant has one row for each of the last months"),
+                Travel::Stays("it is the provider's");
         }
         derived {
             /// The credit reserved for active calls, by tenant, paying number and initiator.

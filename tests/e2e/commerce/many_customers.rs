@@ -61,6 +61,14 @@ fn a_change_of_many_customers_is_mailed_started_and_undone_across_a_failover() {
     eventually(3 * SOON, "the start", || state().filter(|state| state == "started"));
     assert_eq!(demo.items(survivor, "/v1/tenants/south/subscriptions")[0]["name"], "large");
 
+    let months = eventually(SOON, "the month's end", || {
+        Some(demo.json(survivor, &["accounting", "revenue"]))
+            .filter(|months| months[1]["recurring"] == "50.00")
+    });
+    assert_eq!([&months[0]["recurring"], &months[1]["changed_recurring"]], ["20.00", "30.00"]);
+    assert_eq!(demo.json(survivor, &["accounting", "margins"])[0]["margin"], "25.00");
+    assert_eq!(demo.json(survivor, &["accounting", "lost-customers"]), json!([]));
+
     let undone = demo.json(survivor, &["customer", "undo-change", id]);
     assert_eq!([&undone["customers"][0]["state"], &undone["customers"][1]["state"]], ["reverted"; 2]);
     eventually(SOON, "the notices of the undo", || (mails_with(&server, "is withdrawn") == 2).then_some(()));

@@ -9,6 +9,7 @@ mod notice;
 mod prepaid;
 mod price_notice;
 mod prices;
+mod revenue;
 
 use jiff::ToSpan;
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,7 @@ pub use self::notice::{Notice, NoticeGiver};
 pub use self::prepaid::{Settlement, TermKind, TermLine};
 pub use self::price_notice::{CallPriceNotice, PriceNotice, Repricing};
 pub use self::prices::{AgreedPrice, DatedPrice};
+pub use self::revenue::{MonthEnd, RecurringAmounts, RecurringByCustomer, RecurringRevenue};
 use super::{Account, Day, FeeItem, FeeKind};
 use crate::bounds::DAY_MS;
 use crate::config::{Common, Plan, Product, ValidationError};

@@ -82,6 +82,8 @@ crate::before_version! { 7:
     pub(super) fn allows_one_markup;
     /// No tenant is notified of coming prices.
     pub(super) fn omits_price_notices;
+    /// The recurring fees at a month's end are not recorded.
+    pub(super) fn keeps_no_month_ends;
 }
 
 /// Before 6, an account cannot open with more debt than its credit limit, as an exported one may have.

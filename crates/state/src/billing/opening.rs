@@ -3,7 +3,7 @@
 use tandem_callflow::reason;
 
 use super::money::Money;
-use super::{CallerCounters, Day, Notice, Period, PeriodBounds, PriceNotice, legacy};
+use super::{CallerCounters, Day, MonthEnd, Notice, Period, PeriodBounds, PriceNotice, legacy};
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
 use crate::ids::ClusterTime;
@@ -36,6 +36,7 @@ impl State {
             if self.is_moving(*tenant) {
                 continue;
             }
+            MonthEnd::keep_if_due(self, *tenant, confirmed);
             Notice::end_if_due(self, step, *tenant, confirmed);
             crate::commerce::plan_change::start_if_due(self, step, *tenant, confirmed);
             crate::commerce::bulk::actions::start_due(

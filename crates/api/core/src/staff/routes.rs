@@ -28,7 +28,8 @@ const READ_BY_BILLING: &str = "bank-accounts bank-balances bank-transfers closed
     exchange-rates issuers journal payments rate-decks rate-decks/*/rates rate-decks/*/versions reports/balances \
     reports/inventory reports/receivables reports/sales reports/tax T/billing-details T/invoice-preview T/invoice-preview/pdf \
     T/invoices/*/ubl T/payment-settings T/payments T/prices mandates debit-collections debit-collection-preview \
-    T/invoices/*/reissue T/statement T/statement/pdf tax-rules reports/below-cost customer-changes";
+    T/invoices/*/reissue T/statement T/statement/pdf tax-rules reports/below-cost customer-changes \
+    reports/lost-customers reports/margins reports/recurring-revenue";
 
 /// [`super::check_change`] limits the fields.
 const WRITTEN_BY_SUPPORT: &str = "changes/*/undo line-tests T/agents/* T/blocklist T/changes/*/undo \

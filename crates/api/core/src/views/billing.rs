@@ -6,3 +6,4 @@ pub mod accounting;
 pub(super) mod invoice;
 pub(super) mod rates;
 pub mod reissue;
+pub mod revenue;

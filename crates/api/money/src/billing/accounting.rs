@@ -2,6 +2,7 @@
 
 mod closings;
 mod journal;
+mod revenue;
 pub(super) mod scope;
 
 use std::collections::BTreeMap;
@@ -40,6 +41,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(sales).strict(), Access::RESELLER, BodyLimit::None, ListKind::Whole);
     closings::add_to(table);
     journal::add_to(table);
+    revenue::add_to(table);
 }
 
 #[derive(Debug, Deserialize, IntoParams)]

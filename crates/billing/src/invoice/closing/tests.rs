@@ -8,6 +8,7 @@ mod many_customers;
 mod older;
 mod periods;
 mod reissue;
+mod revenue;
 mod settling;
 mod tax_rules;
 mod termination;

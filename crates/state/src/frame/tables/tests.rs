@@ -41,7 +41,8 @@ const WITHOUT_TENANT: [(&str, &str); 4] = [
 ];
 
 /// The tables whose rows outlive a tenant.
-const OUTLIVING: [(&str, &str); 5] = [
+const OUTLIVING: [(&str, &str); 6] = [
+    ("Billing::month_ends", "a report names the lost customers"),
     ("Holders::assignments Holders::subscribers", "a disclosure names the holder of a past call's number"),
     ("Nodes::windows Nodes::idempotency", "a repeated request gets its first outcome"),
     ("Numbers::held", "a DID ages before another tenant gets it"),
@@ -88,6 +89,7 @@ fn filled() -> State {
     let did = crate::config::Number { number: "+4930123456".into(), ..Default::default() };
     state.common.put_resource(ID, did);
     state.commerce.edit().announced.insert(ID, Default::default());
+    state.billing.edit().month_ends.insert((Default::default(), ID), Default::default());
     state.holders.begin(&state.clone().at_version(7).common);
     state
 }
@@ -108,6 +110,7 @@ fn a_deleted_tenant_leaves_nothing_behind() {
     (state.nodes, state.numbers, state.privacy, state.holders) = Default::default();
     state.commerce.edit().payments.clear();
     state.billing.edit().former_tenants.clear();
+    state.billing.edit().month_ends.clear();
     state.common.last_tenant = TenantId(0);
     let rest = format!("{state:?}");
     assert!(!names_the_tenant(&rest), "{rest}");
