@@ -6,7 +6,7 @@ use tandem_api::views::variant_name;
 use tandem_state::commerce::bulk::CustomerTerms;
 
 use super::commerce::{Fields, list};
-use super::with_client;
+use super::{impact, with_client};
 use crate::cli::bulk::{BulkCommand, CustomerChangeArgs};
 use crate::output::{escape_controls, show, table};
 
@@ -77,10 +77,11 @@ fn describe(view: &CustomerChangeView) -> String {
     );
     let problems = view.customers.iter().filter_map(|one| one.problem.as_deref());
     let problems: String = problems.map(|problem| escape_controls(problem) + "\n").collect();
+    let impact: String = view.impact.iter().flat_map(impact::lines).map(|line| line + "\n").collect();
     let start = view.start.as_ref().map_or_else(|| "at once".to_owned(), |day| format!("from {day}"));
     let summary = match &view.id {
         Some(id) => format!("change {id} is {}; customers", variant_name(view.state)),
         None => "dry run: customers that would change".to_owned(),
     };
-    format!("{rows}{problems}{summary}: {}, {start}\n", view.customer_count)
+    format!("{rows}{problems}{impact}{summary}: {}, {start}\n", view.customer_count)
 }

@@ -387,6 +387,9 @@ fn body_for(path: &str) -> Value {
             json!({"first": "+4930100", "last": "+4930101", "to": {"flow": "a"}})
         }
         "/v1/tenants/{tenant}/ledger" => json!({"kind": "top_up", "amount": "100.00", "reason": "none"}),
+        "/v1/impact" | "/v1/tenants/{tenant}/impact" => {
+            json!({"changes": [{"method": "DELETE", "list": "extensions", "key": "101"}]})
+        }
         "/v1/tenants/{tenant}/charges" => json!({"amount": "100.00", "text": "none"}),
         "/v1/tenants/{tenant}/write-offs" | "/v1/tenants/{tenant}/ledger/{id}/reverse" => {
             json!({"reason": "none"})

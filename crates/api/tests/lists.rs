@@ -41,6 +41,11 @@ async fn search_sort_and_export_cover_the_whole_list() {
     node.stop().await;
 }
 
+/// Whether the list needs no key, and no switch, which the test's node lacks.
+fn is_served(path: &str) -> bool {
+    !path.contains('{') && path != "/v1/reports/below-cost"
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn every_list_takes_the_parameters_and_names_a_wrong_one() {
     let node = Node::with_tenants().await;
@@ -50,7 +55,7 @@ async fn every_list_takes_the_parameters_and_names_a_wrong_one() {
     };
     let lists = document["paths"].as_object().unwrap().iter().filter(|(_, item)| sorts(item));
     let paths: Vec<String> =
-        lists.map(|(path, _)| path.replace("{tenant}", "acme")).filter(|path| !path.contains('{')).collect();
+        lists.map(|(path, _)| path.replace("{tenant}", "acme")).filter(|path| is_served(path)).collect();
     assert!(paths.len() > 40, "{paths:?}");
     for path in paths {
         let base = format!("{path}?{}", if path == "/v1/sip/trace" { "number=101&" } else { "" });
@@ -81,7 +86,7 @@ async fn a_list_applies_a_time_a_trunk_or_a_direction_or_warns_that_it_cannot() 
         let parameters = item["get"]["parameters"].as_array();
         let has = |name: &str| parameters.is_some_and(|all| all.iter().any(|one| one["name"] == name));
         let path = path.replace("{tenant}", "acme");
-        if path.contains('{') || !(has("sort") || path == "/v1/search") {
+        if !is_served(&path) || !(has("sort") || path == "/v1/search") {
             continue;
         }
         let base = format!("{path}?{}", if path == "/v1/sip/trace" { "number=101&" } else { "" });

@@ -3,9 +3,11 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use jiff::tz::TimeZone;
 use tandem_api_core::api::Shared;
 use tandem_api_core::change::{JsonRequest, WriteRequest, execute, is_repeated};
 use tandem_api_core::freshness::ReadConsistency;
+use tandem_api_core::impact;
 use tandem_api_core::lists::{Listed, Listing};
 use tandem_api_core::page::{List, PageQuery};
 use tandem_api_core::problem::Problem;
@@ -19,7 +21,7 @@ use tandem_api_core::workers::blocking;
 use tandem_state::commerce::Action;
 use tandem_state::commerce::bulk::{ChangePreview, ChangeRequest, CustomerChange};
 use tandem_state::config::{AnyResource, Audience, ConfigChange, Tenant};
-use tandem_state::{Command, Record, Reply, TenantId};
+use tandem_state::{ClusterTime, Command, Record, Reply, TenantId};
 
 use super::record_id;
 
@@ -108,6 +110,13 @@ fn view_of_preview(session: &Session, preview: &ChangePreview) -> CustomerChange
     view
 }
 
+/// The time by which a dated change has started in each customer's time zone.
+fn last_start(session: &Session, change: &CustomerChange) -> Option<ClusterTime> {
+    let (view, start) = (&*session.view, change.request.start?);
+    let tenants = change.stages(view).filter_map(|(tenant, _)| view.tenant(tenant));
+    tenants.map(|tenant| start.start_in(&TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC))).max()
+}
+
 /// List the changes of many customers
 ///
 /// Returns the last 50 changes of the provider and of each reseller, newest first, without their customers. A reseller
@@ -130,7 +139,8 @@ async fn list(list: Listing) -> Listed {
 ///
 /// Gives the customers other plans, another rate deck or other limits, at once or from a day on, and mails each a
 /// notice. If one customer's new settings are refused, none is changed. A reseller can change its own customers, within
-/// the rules for changing one. A dry run has each customer's settings and monthly fees before and afterwards.
+/// the rules for changing one. A dry run has each customer's settings and monthly fees before and afterwards,
+/// and the effect on calls.
 #[utoipa::path(post, path = "/v1/customer-changes", tag = "standing", request_body = CustomerChangeBody,
     responses((status = 201, body = CustomerChangeView),
         (status = 200, body = CustomerChangeView, description = "The result of a dry run")))]
@@ -150,7 +160,12 @@ async fn make(
         let (own, tenants, request) = (session.clone(), tenants.clone(), request.clone());
         let preview = blocking(move || preview(&own, &tenants, &request)).await??;
         if is_dry_run {
-            return Ok(session.respond(view_of_preview(&session, &preview)));
+            let (view, at) = (view_of_preview(&session, &preview), last_start(&session, &preview.change));
+            let impact = match api.switch.readiness() {
+                Ok(()) => Some(impact::of_changes(&api, &session, preview.changes, at).await?),
+                Err(_) => None,
+            };
+            return Ok(session.respond(CustomerChangeView { impact, ..view }));
         }
     }
     let action = Action::ChangeCustomers(seller(&session), tenants, Box::new(request));

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 use crate::problem::Problem;
 use crate::session::Session;
 use crate::time::rfc3339;
-use crate::views::non_empty;
+use crate::views::{ImpactView, non_empty};
 
 /// A change of the plans, rate deck or limits of many customers.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -89,6 +89,8 @@ pub struct CustomerChangeView {
     pub failed_count: usize,
     /// Customers. Each selected customer that still exists. It is empty in a list.
     pub customers: Vec<ChangedCustomerView>,
+    /// Impact. In a dry run: the effect on calls, as of the start day.
+    pub impact: Option<ImpactView>,
 }
 
 /// One customer of a change.
@@ -144,6 +146,7 @@ impl CustomerChangeView {
             customer_count: stages.len() - count(&[ChangeStage::Unchanged]),
             failed_count: count(&[ChangeStage::Failed, ChangeStage::Kept]),
             customers: Vec::new(),
+            impact: None,
         }
     }
 
