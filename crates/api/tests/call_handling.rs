@@ -14,6 +14,12 @@ async fn a_program_that_does_not_know_a_setting_keeps_it() {
         (QUEUE, "message", json!("please-hold"), json!("")),
         (QUEUE, "pause_after_misses", json!(3), json!(0)),
         (REACH, "mobile_hours", json!(["Mon-Fri 09:00-17:00"]), json!([])),
+        (
+            REACH,
+            "quiet_hours",
+            json!({"hours": {"open": ["Mon 09:00-12:00"], "holidays": []}, "except_internal": true}),
+            json!({}),
+        ),
         (REACH, "forward_except", json!(["internal"]), json!([])),
         (REACH, "forward_internal", json!({"busy": "voicemail"}), json!({})),
     ] {

@@ -421,6 +421,28 @@ mod tests {
     }
 
     #[test]
+    fn quiet_hours_make_an_extension_busy_but_for_pages_and_exempt_colleagues() {
+        let (mut state, acme) = (fixture::state().at_version(7), TenantId(1));
+        // The fixture's time is on a Thursday.
+        for (days, except_internal, from, path, is_quiet) in [
+            ("Wed-Fri", false, "102", handling::Path::Direct, true),
+            ("Wed-Fri", false, "102", handling::Path::Intercom, false),
+            ("Wed-Fri", true, "102", handling::Path::Direct, false),
+            ("Wed-Fri", true, "+441", handling::Path::Direct, true),
+            ("Sat-Sun", false, "+441", handling::Path::Direct, false),
+        ] {
+            let hours = serde_json::json!({"open": [format!("{days} 00:00-24:00")]});
+            let quiet = serde_json::json!({"hours": hours, "except_internal": except_internal});
+            let mut own = state.extension(acme, "101").unwrap().clone();
+            own.quiet_hours = serde_json::from_value(quiet).unwrap();
+            let changes = vec![tandem_state::config::ConfigChange::put("acme", own.clone())];
+            apply(&mut state, 1_000, Command::Configure { changes });
+            let cause = Approach { path, ..Approach::direct(from) }.rejection(&state, acme, &own);
+            assert_eq!(cause, is_quiet.then_some(Cause::Busy), "{days} {from} {path:?}");
+        }
+    }
+
+    #[test]
     fn a_callee_has_its_display_name_and_explain_has_its_key() {
         use tandem_state::config::{Callflow, ConfigChange, Number, ScheduledCall, ScheduledTarget};
         let (mut state, acme, node) = (fixture::state().at_version(5), TenantId(1), fixture::Node::default());

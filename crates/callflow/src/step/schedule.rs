@@ -40,8 +40,8 @@ pub struct Schedule {
     #[n(2)]
     #[schema(value_type = Vec<String>)]
     pub holidays: Vec<Holiday>,
-    /// Holiday lists. Up to 10 of the tenant's `holiday_lists`, whose days count as holidays too. Only in a call flow.
-    /// Example: `["england"]`.
+    /// Holiday lists. Up to 10 of the tenant's `holiday_lists`, whose days count as holidays too. Not for a trunk or
+    /// a rate deck. Example: `["england"]`.
     #[n(140, since = 5)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub holiday_lists: Vec<String>,

@@ -17,6 +17,7 @@ pub(crate) mod pbx;
 pub(crate) mod phone_transport;
 pub(crate) mod pin;
 pub(crate) mod pin_failures;
+pub(crate) mod quiet_hours;
 mod reach;
 pub(crate) mod tenant;
 pub(crate) mod token;

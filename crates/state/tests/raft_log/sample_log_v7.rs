@@ -57,6 +57,10 @@ fn phones() -> Vec<Proposal> {
     )
     .unwrap();
     let extension = Extension {
+        quiet_hours: serde_json::from_str(
+            r#"{"hours": {"open": ["Mon 09:00-12:00"]}, "except_internal": true}"#,
+        )
+        .unwrap(),
         former_forward: Some(Box::new(Forward { no_answer: "101".into(), ..Forward::default() })),
         allowed_networks: from_value(json!(["198.51.100.0/24"])).unwrap(),
         ..crate::sample_log::extension("177")

@@ -118,13 +118,20 @@ impl<'a> Approach<'a> {
             return Some(Cause::Declined);
         }
         // A call that Tandem originates for the extension itself was requested, so it overrides DND.
-        let is_dnd = self.caller != extension.number && extension.is_dnd(state.time, self.caller);
+        let is_dnd = self.caller != extension.number && self.finds_dnd(state, tenant, extension);
         let has_rejected = self.rejected_by.contains(&extension.number);
         let is_in_call = || {
             self.calling_extension == Some(&extension.number)
                 || self.finds_busy(state, tenant, &extension.number)
         };
         (is_dnd || has_rejected || (extension.one_call && is_in_call())).then_some(Cause::Busy)
+    }
+
+    /// Quiet hours let pages and intercom calls pass, so that a bell is heard in a lesson.
+    pub(super) fn finds_dnd(&self, state: &State, tenant: TenantId, extension: &Extension) -> bool {
+        let quiet = extension.quiet_hours.as_deref().filter(|_| self.path != Path::Intercom);
+        extension.is_dnd(state.time, self.caller)
+            || quiet.is_some_and(|quiet| quiet.apply_to(state, tenant, self.caller))
     }
 
     /// Whether the extension is in another call. A phone that still rings for this one, or for the consultation call of

@@ -327,7 +327,15 @@ impl Resolver<'_> {
     fn skipped(&self, extension: &Extension, to: Party, cause: Cause) -> Destination {
         let reason = match cause {
             Cause::Declined => "blocked",
-            Cause::Busy if extension.is_dnd(self.ctx.view.time, &self.caller().number) => "dnd",
+            Cause::Busy
+                if Approach::direct(&self.caller().number).finds_dnd(
+                    self.ctx.view,
+                    self.tenant,
+                    extension,
+                ) =>
+            {
+                "dnd"
+            }
             Cause::Busy | Cause::LimitReached => "busy",
             _ => "unreachable",
         };

@@ -15,7 +15,7 @@ use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, hand
 use tandem_api_core::session::Session;
 use tandem_api_core::warnings::Warned;
 use tandem_callflow::step::OpeningHours;
-use tandem_state::config::{Calendar, Extension, Forward, Resource, Secret, UserRole};
+use tandem_state::config::{Calendar, Extension, Forward, QuietHours, Resource, Secret, UserRole};
 use utoipa::ToSchema;
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -61,6 +61,10 @@ pub(crate) struct CallHandling {
     /// calls. If omitted, they are kept; an empty object removes them.
     #[serde(skip_serializing_if = "Option::is_none")]
     forward_internal: Option<Box<Forward>>,
+    /// Quiet hours. The extension takes calls as in DND during these hours. If omitted, they are kept; an empty object
+    /// removes them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    quiet_hours: Option<Box<QuietHours>>,
     /// Calendar. An iCalendar or CalDAV calendar. The extension is in DND while it shows a busy event.
     #[serde(skip_serializing_if = "Option::is_none")]
     calendar: Option<Box<Calendar>>,
@@ -94,6 +98,7 @@ impl CallHandling {
             mobile_hours: shown.mobile_hours,
             forward_except: shown.forward_except,
             forward_internal: shown.forward_internal,
+            quiet_hours: shown.quiet_hours,
             calendar: calendar.filter(|_| !hides_calendar),
             calendar_error,
             pin,
@@ -156,6 +161,7 @@ pub(crate) async fn change(
             mobile_hours: body.mobile_hours.clone(),
             forward_except: body.forward_except.clone(),
             forward_internal: body.forward_internal.clone(),
+            quiet_hours: body.quiet_hours.clone(),
             ..known.clone()
         };
         updated.mobile = body.mobile.clone().unwrap_or(updated.mobile);

@@ -102,6 +102,7 @@ pub use crate::tenants::key_layout::KeyLayout;
 pub use crate::tenants::outbound_rules::{LocalDialing, OutboundRule};
 pub use crate::tenants::pbx::Pbx;
 pub use crate::tenants::phone_transport::PhoneTransport;
+pub use crate::tenants::quiet_hours::QuietHours;
 pub use crate::tenants::tenant::{DialRules, Limits, Tenant};
 pub use crate::tenants::token::Token;
 pub use crate::tenants::user::{RECOVERY_CODES, User, UserRole, is_password_hash};

@@ -14,8 +14,8 @@ use utoipa::ToSchema;
 use crate::bounds::DISPLAY_NAME_MAX;
 use crate::calls::DtmfFallback;
 use crate::config::{
-    Calendar, Forward, Kind, LiveField, NumberTarget, Pbx, RecordingMode, Reference, Resource, ResourceEnv,
-    Secret, StatField, ValidationError, check_e164, check_email, check_name, is_number,
+    Calendar, Forward, Kind, LiveField, NumberTarget, Pbx, QuietHours, RecordingMode, Reference, Resource,
+    ResourceEnv, Secret, StatField, ValidationError, check_e164, check_email, check_name, is_number,
 };
 use crate::emergency::location::Location;
 use crate::ids::{ClusterTime, TenantId};
@@ -256,6 +256,12 @@ pub struct Extension {
     #[n(271, since = 7)]
     #[serde(skip)]
     pub former_forward: Option<Box<Forward>>,
+    /// Quiet hours. The extension takes calls as in DND during these hours. If omitted, they are kept; an empty object
+    /// removes them.
+    #[n(272, since = 7)]
+    #[field(private, kept(only = |quiet| **quiet != QuietHours::default()), support)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub quiet_hours: Option<Box<QuietHours>>,
 }
 
 /// The entry in [`Extension::refuses`] that matches callers without a number.
@@ -430,6 +436,7 @@ impl Resource for Extension {
         self.call_barring.as_deref().map_or(Ok(()), crate::numbers::barring::check)?;
         self.check_reach()?;
         self.check_mailbox()?;
+        self.quiet_hours.as_deref().map_or(Ok(()), QuietHours::check)?;
         self.calendar.as_deref().map_or(Ok(()), Calendar::check)?;
         self.pbx.as_deref().map_or(Ok(()), Pbx::check)?;
         self.forward.as_deref().map_or(Ok(()), |forward| forward.check(&self.number))?;
@@ -473,7 +480,8 @@ impl Resource for Extension {
     fn refers_to(&self) -> Vec<Reference> {
         let guest = Some(&self.guest).filter(|guest| !guest.is_empty());
         let guest = guest.map(|key| Reference { kind: Kind::Extension, key: key.clone() });
-        guest.into_iter().chain(Location::reference(self.location.as_deref())).collect()
+        let holidays = self.quiet_hours.iter().flat_map(|quiet| quiet.refers_to());
+        guest.into_iter().chain(Location::reference(self.location.as_deref())).chain(holidays).collect()
     }
 
     fn claim(&self) -> Option<&str> {
