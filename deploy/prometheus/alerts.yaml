@@ -301,6 +301,13 @@ groups:
         annotations:
           summary: "A port order must be corrected"
           runbook: deploy/runbooks/account-blocked.md
+      - alert: TandemCustomerChangeFailed
+        expr: max(tandem_alerts{job="tandem", kind="customer_change_failed"}) > 0
+        for: 15s
+        labels: {severity: ticket, kind: customer_change_failed}
+        annotations:
+          summary: "A change of many customers has not started for some of them"
+          runbook: deploy/runbooks/work-lost.md
       - alert: TandemIntegrationFailing
         expr: max(tandem_alerts{job="tandem", kind="integration_failing"}) > 0
         for: 15s

@@ -76,6 +76,7 @@ export interface ParamNames {
   credit_short: "amount" | "currency";
   currency_assumed: never;
   currency_differs: never;
+  customers_repriced: "count" | "day" | "notified";
   damaged_file: never;
   deck_bars: never;
   deck_has_no_rate: never;
@@ -132,6 +133,7 @@ export interface ParamNames {
   joins_conference: never;
   judged_columns: "columns";
   lacks_plus: "dialled";
+  latest_cdrs_only: "most";
   leaves_queue: "queue";
   leaves_voicemail: "mailbox";
   limit_codecs: never;
@@ -142,6 +144,7 @@ export interface ParamNames {
   login_not_allowed: never;
   mailbox_empty: never;
   match_srtp: never;
+  may_not_page: never;
   minimum_term: "day";
   missing: "name";
   missing_column: "field";
@@ -235,6 +238,7 @@ export interface ParamNames {
   own_number: "dialled";
   own_trunk: "name";
   packet_loss: "lost" | "percent" | "total";
+  page_needs_recording: never;
   password_in_url: never;
   pbx_down: "other" | "pbx";
   pbx_up: "other" | "pbx";
@@ -255,6 +259,7 @@ export interface ParamNames {
   queue_staffed: never;
   queue_unstaffed: never;
   reaches_group: "group";
+  reaches_rota: "rota";
   receives_fax: "extension";
   records_name: never;
   referred_to: "by";
@@ -265,6 +270,7 @@ export interface ParamNames {
   restricted: never;
   rings: "numbers";
   rival_columns: "field";
+  rota_overflows: "rota";
   routes_to: "number";
   rows_noted: never;
   rtp_not_received: "packets";
