@@ -58,15 +58,19 @@ const TIMES: [(&str, &[&str]); 2] = [
             "AnnouncedPeriod.starts",
             "Announcement.ends",
             "Announcement.starts",
+            "CallNote.written_at",
             "CallPriceChange.from",
             "CallPriceNotice.from",
             "Collection.created",
             "CustomerChange.created",
             "CustomerChange.undone",
             "Erasure.imported_until",
+            "Occurrence.at",
             "PhoneVerdict.at",
             "Pool.changed",
             "Prepaid.charged",
+            "ScheduledCall.due",
+            "ScheduledCall.last_occurrence",
             "ScreeningVersion.since",
             "Warrant.until",
             "WarrantChange.at",
@@ -78,7 +82,10 @@ const TIMES: [(&str, &[&str]); 2] = [
 /// if that number does not exist.
 const NUMBERS: [(&str, &[&str]); 4] = [
     ("`refers_to` returns it, so it exists", &[]),
-    ("there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`", &[]),
+    (
+        "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",
+        &["Rota.escalation", "Rota.members", "RotaShift.to"],
+    ),
     ("an alert names it", &["TestSchedule.did"]),
     (
         "no call looks it up",
@@ -328,7 +335,11 @@ fn each_new_phone_number_says_whether_it_must_exist() {
 fn each_new_setting_of_a_released_type_is_kept_if_omitted() {
     let forms = closed_forms();
     let is_released = |one: &StoredType| forms.lines().any(|closed| closed == one.closed_form());
-    let settings = stored_types().into_iter().filter(|one| one.is_in_requests && is_released(one));
+    // A new alternative of a choice replaces the former one, so there is nothing to keep.
+    let is_choice =
+        |one: &StoredType| one.variants_at.is_some() || ["Dial", "QueueDestination"].contains(&&*one.name);
+    let settings =
+        stored_types().into_iter().filter(|one| one.is_in_requests && is_released(one) && !is_choice(one));
     let is_lost = |one: &Member| {
         let is_setting = !one.field_type.is_empty() && !one.attributes.contains("#[serde(skip)]");
         one.since > NEWEST_CLOSED && is_setting && !one.has_mark("kept")
