@@ -22,6 +22,13 @@ export const WARNINGS = {
     t("These API tokens of {email} keep working until you revoke them: {tokens}", { email, tokens }),
   number_ageing: ({ number, until }) =>
     t("Until {until}, {number} may still get calls for its former owner.", { number, until: day(until) }),
+  customers_repriced: ({ count, day: from, notified }) =>
+    t("Customers who pay other prices from {day}: {count}. Of those, {notified} get a notice by e-mail.", {
+      count,
+      day: from,
+      notified,
+    }),
+  latest_cdrs_only: () => t("Only the latest calls were tried."),
   issuer_changed: () => t("The former issuer invoices the month so far at once."),
   holidays_run_out: ({ year }) =>
     t("Public holidays are known only until the end of {year}. Add the later ones yourself.", { year }),

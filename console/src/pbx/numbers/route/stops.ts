@@ -61,6 +61,8 @@ export const STOPS = {
   leaves_queue: () => t("The caller leaves the queue."),
   reaches_group: ({ group }, _, name) =>
     t("The call reaches the ring group {group}.", { group: name.of("ring_group", group) }),
+  reaches_rota: ({ rota }) => t("The call reaches the rota {rota}.", { rota }),
+  rota_overflows: () => t("Nobody on the rota answers."),
   logged_out: (_, { members }, name) => t("Logged out: {members}.", { members: listOf(members).map(name).join(", ") }),
   overflows: () => t("No member answers."),
   continues_in: ({ kind, name: key }, _, name) =>
@@ -89,6 +91,7 @@ const LOOKS: Partial<Record<Code, Look>> = {
   nobody_rings: KINDS.dial,
   rings: KINDS.dial,
   reaches_group: KINDS.dial,
+  reaches_rota: KINDS.dial,
   leaves_voicemail: KINDS.voicemail,
   waits_in_queue: KINDS.queue,
   queue_unstaffed: KINDS.queue,
