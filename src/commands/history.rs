@@ -62,5 +62,13 @@ fn timeline(detail: &InteractionDetailView) -> String {
             .map(Option::unwrap_or_default)
     });
     let entries = table(["TIME", "KIND", "NAME", "PARTY", "TO", "RESULT"], rows);
-    format!("{}\n{entries}", overview(std::slice::from_ref(&detail.call)))
+    let notes = detail.call.notes.iter().map(|one| {
+        [&one.at, &one.author, &one.outcome, &one.note]
+            .map(|cell| crate::output::escape_controls(cell).to_string())
+    });
+    let notes = match detail.call.notes.is_empty() {
+        true => String::new(),
+        false => format!("\n{}", table(["NOTED", "BY", "OUTCOME", "NOTE"], notes)),
+    };
+    format!("{}\n{entries}{notes}", overview(std::slice::from_ref(&detail.call)))
 }
