@@ -259,7 +259,7 @@ pub struct Extension {
     /// Quiet hours. The extension takes calls as in DND during these hours. If omitted, they are kept; an empty object
     /// removes them.
     #[n(272, since = 7)]
-    #[field(private, kept(only = |quiet| **quiet != QuietHours::default()), support)]
+    #[field(private, kept(only = |quiet| **quiet != QuietHours::default()), support, personal, dialled(inside))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quiet_hours: Option<Box<QuietHours>>,
 }
