@@ -244,7 +244,7 @@ fn execute(handles: &Arc<Followers>, order: Order) {
         | Order::Recording(..)
         | Order::RecordingNotice(..)
         | Order::Monitoring(..)
-        | Order::HangUp(_) => {
+        | Order::HangUp(..) => {
             order.into_input().into_iter().for_each(|(call, input)| send_to_call(handles, call, input));
         }
         Order::TakeOver { call, exit_confirmed } => take_over(&handles.calls, call, exit_confirmed),

@@ -38,7 +38,7 @@ pub use targets::resolve_targets;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tandem_state::config::{Conference, NumberTarget, Queue, RingGroup, Rota};
+use tandem_state::config::{Conference, NumberTarget, Page, Queue, RingGroup, Rota, ScheduledCall};
 use tandem_state::numbers::dial_plan::is_short;
 use tandem_state::numbers::service;
 use tandem_state::{CallDirection, Cause, Flow, NodeId, Party, State, TenantId};
@@ -360,8 +360,8 @@ fn find_route(
     }
 }
 
-/// Routes an auto-answer call. An extension that is on a call, or whose calls go to a call flow or are forwarded,
-/// counts as busy.
+/// Routes an auto-answer call. An extension that is on a call or hears an emergency page counts as busy, and so does
+/// a call flow.
 fn intercom(
     state: &State,
     here: &ThisNode,
@@ -371,7 +371,8 @@ fn intercom(
 ) -> Result<Route, NoRoute> {
     let mut route = find_route(state, here, tenant, Approach { path: handling::Path::Intercom, ..call }, to)?;
     let talks = linked_calls::bridged_legs(state, tenant, &route.to.number).next().is_some();
-    if route.position.is_some() || talks {
+    let is_alarm = |one: &ScheduledCall| one.page == Some(Page::Emergency) && one.calls == route.to.number;
+    if route.position.is_some() || talks || state.all_of::<ScheduledCall>(tenant).any(is_alarm) {
         return Err(NoRoute { to: route.to, cause: Cause::Busy });
     }
     route.targets.iter_mut().for_each(|target| target.is_intercom = true);

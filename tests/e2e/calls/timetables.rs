@@ -37,7 +37,9 @@ fn upload(demo: &Demo, name: &str) {
 }
 
 fn auto_answer(phone: &mut Phone, within: Duration) -> Call {
-    let mut call = phone.incoming_within(within).expect("a page");
+    // A re-INVITE of the page before may still be unread.
+    let is_new = |call: &Call| call.invite.get("To").is_some_and(|to| !to.contains(";tag="));
+    let mut call = std::iter::from_fn(|| phone.incoming_within(within)).find(is_new).expect("a page");
     assert!(call.invite.get("Call-Info").is_some_and(|info| info.contains("answer-after=0")));
     phone.answer(&mut call, 200, "OK");
     call
@@ -83,7 +85,11 @@ fn a_bell_rings_at_its_time_on_every_phone_although_the_leader_is_lost() {
     let demo = Demo::start();
     let leader = demo.leader(1).expect("a leader");
     let node = leader % 3 + 1;
-    let (accounts, mut rooms) = phones(&demo, [node; 6]);
+    let (accounts, mut rooms) = phones(&demo, [node; 12]);
+    // The pages outnumber the calls that an extension may place, and neither forwards nor quiet hours stop them.
+    let quiet = json!({"hours": {"open": ["Mon-Sun 00:00-24:00"]}});
+    let settings = json!({"forward": {"no_answer": "voicemail"}, "quiet_hours": quiet});
+    put(&demo, &format!("reach/{}", accounts[1].number), &settings);
     upload(&demo, "bell");
     let group = json!({"name": "all", "pages": true, "calls": accounts.each_ref().map(|one| &one.number)});
     demo.apply(&json!({"tenants": [{"name": "acme", "timezone": "UTC", "rooms": [group],

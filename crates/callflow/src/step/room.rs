@@ -76,6 +76,8 @@ pub enum ConferenceUpdate {
     Full,
     /// The caller who paged has left.
     PageEnded,
+    /// The caller has started a recorded page, which goes on without this call.
+    PageSent,
 }
 
 /// The replicated state of a `room` step. Committing it makes the caller a participant.
@@ -210,6 +212,11 @@ impl Kind for ConferenceStep {
             Event::Conference(ConferenceUpdate::Full) if state.has_joined() => {
                 state.conference.clear();
                 [vec![Action::LeaveConference, Action::Checkpoint], state.leave("full", "room-full", then)]
+                    .concat()
+            }
+            Event::Conference(ConferenceUpdate::PageSent) => {
+                state.conference.clear();
+                [vec![Action::LeaveConference, Action::Checkpoint], state.leave("over", "switched-on", then)]
                     .concat()
             }
             Event::Conference(ConferenceUpdate::Full) => Vec::new(),

@@ -131,8 +131,8 @@ impl Subject for Calls {
         }
     }
 
-    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
-        None
+    fn removal_blocker(&self, state: &State, tenant: TenantId, kind: Kind, key: &str) -> Option<String> {
+        repeats::removal_blocker(state, tenant, kind, key)
     }
 
     fn erase(&mut self, _: &Common, person: &Person) {

@@ -50,8 +50,8 @@ pub enum Order {
     EndInLog(CallId),
     /// Originate this scheduled call.
     Originate(TenantId, String),
-    /// Cancel an originated call that is no longer needed.
-    HangUp(CallId),
+    /// End an originated call that is no longer needed. `Cancelled` ends it only while it rings.
+    HangUp(CallId, Cause),
     /// A node and its flows are lost.
     FlowNodeLost(NodeId),
     /// A node's sockets are open again.
@@ -70,7 +70,7 @@ impl Order {
             Order::Recording(call, what) => Some((call, Input::RecordingDecision(what))),
             Order::RecordingNotice(call, what) => Some((call, Input::RecordingNotice(what))),
             Order::Monitoring(call, heard) => Some((call, Input::Monitoring(heard))),
-            Order::HangUp(call) => Some((call, Input::HangUp(Cause::Cancelled))),
+            Order::HangUp(call, cause) => Some((call, Input::HangUp(cause))),
             _ => None,
         }
     }
@@ -144,7 +144,9 @@ fn cancel_obsolete_originations<'a>(ctx: NodeContext<'a>) -> impl Iterator<Item 
         .values()
         .filter(move |call| call.owner == node && !call.scheduled_call.is_empty());
     let calls = own.filter(move |call| (call.answer.is_none() && !is_wanted(call)) || is_preempted(call));
-    calls.map(|call| Order::HangUp(call.id))
+    calls.map(move |call| {
+        Order::HangUp(call.id, if is_preempted(call) { Cause::NormalClearing } else { Cause::Cancelled })
+    })
 }
 
 fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
@@ -286,7 +288,7 @@ fn lost_call(node: NodeId, event: &EventKind) -> Option<CallId> {
 
 /// A conference event goes to the participant's call, and may change the node that hosts the conference.
 fn conference_orders(ctx: &NodeContext<'_>, news: &ConferenceEvent) -> Vec<Order> {
-    let orders = conference::flow_event(news).filter(|_| news.call.node == ctx.node());
+    let orders = conference::flow_event(ctx.view, news).filter(|_| news.call.node == ctx.node());
     orders
         .map(|event| Order::FlowEvent(news.call.id, event))
         .into_iter()

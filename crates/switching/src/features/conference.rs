@@ -73,7 +73,7 @@ pub(crate) fn admission(
     if state.conferences.is_locked(&state.calls, tenant, name) && !is_moderator && !has_moderator_pin {
         return AdmissionResult::Locked;
     }
-    if usize::try_from(conference.members).is_ok_and(|members| others >= members) {
+    if others >= conference.capacity(state) {
         return AdmissionResult::Full;
     }
     open(is_moderator || has_moderator_pin)
@@ -131,11 +131,16 @@ pub(crate) fn control_command(
 }
 
 /// The call flow event for the participant that a conference event concerns.
-pub(crate) fn flow_event(conference_event: &event::ConferenceEvent) -> Option<Event> {
+pub(crate) fn flow_event(state: &State, conference_event: &event::ConferenceEvent) -> Option<Event> {
+    let call = state.calls.active().get(&conference_event.call.id);
+    let room = call.and_then(|call| state.find::<Conference>(call.tenant, &conference_event.room));
     match conference_event.kind {
         ConferenceEventKind::Muted(on) => Some(Event::Conference(ConferenceUpdate::Muted(on))),
         ConferenceEventKind::Locked(on) => Some(Event::Conference(ConferenceUpdate::Locked(on))),
         ConferenceEventKind::Full => Some(Event::Conference(ConferenceUpdate::Full)),
+        ConferenceEventKind::Over if room.and_then(Conference::recording).is_some() => {
+            Some(Event::Conference(ConferenceUpdate::PageSent))
+        }
         ConferenceEventKind::Over => Some(Event::Conference(ConferenceUpdate::PageEnded)),
         ConferenceEventKind::Entered | ConferenceEventKind::Left => None,
     }

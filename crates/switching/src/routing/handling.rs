@@ -18,7 +18,7 @@ use crate::call::FlowPosition;
 pub(crate) enum Path {
     /// A new call dials the extension or its DID.
     Direct,
-    /// The same with auto-answer, which no mobile can do.
+    /// The same with auto-answer. It is meant for the place of the phone, so it follows no forward and rings no mobile.
     Intercom,
     /// A call in progress rings it: for a call flow, a queue, a transfer, a forward or a phone's 302.
     Step(Forwarding),
@@ -131,7 +131,7 @@ impl<'a> Approach<'a> {
     pub(super) fn finds_dnd(&self, state: &State, tenant: TenantId, extension: &Extension) -> bool {
         let quiet = extension.quiet_hours.as_deref().filter(|_| self.path != Path::Intercom);
         extension.is_dnd(state.time, self.caller)
-            || quiet.is_some_and(|quiet| quiet.apply_to(state, tenant, self.caller))
+            || quiet.is_some_and(|quiet| quiet.apply_to(state, tenant, self.caller, self.transferor))
     }
 
     /// Whether the extension is in another call. A phone that still rings for this one, or for the consultation call of
@@ -250,8 +250,8 @@ impl<'a> Approach<'a> {
         };
         let failover = || FlowPosition::of_pbx(&extension.number, extension.pbx.as_deref()?);
         let step = match self.path {
-            Path::Handover | Path::Step(Forwarding::Ignored) => return None,
-            Path::Direct | Path::Intercom => {
+            Path::Handover | Path::Intercom | Path::Step(Forwarding::Ignored) => return None,
+            Path::Direct => {
                 let flow = (rules.is_some() || *rings_mobile).then(flow).flatten();
                 return flow.or_else(failover).map(Forward::Flow);
             }

@@ -458,7 +458,14 @@ impl Resolver<'_> {
         let is_requester = *from == request.from;
         let (placed, limit) = view.calls.calls_placed(&view.common, tenant, &from.number);
         let others = placed.saturating_sub((request.is_own_call && is_requester).into());
-        if others >= limit && !view.is_emergency(tenant, number) {
+        let is_page = || {
+            request.flow == ORIGINATE_FLOW
+                && matches!(
+                    feature_codes::parse(view, tenant, number),
+                    Some(feature_codes::FeatureCode::Intercom(_))
+                )
+        };
+        if others >= limit && !view.is_emergency(tenant, number) && !is_page() {
             return Destination::failed(unknown(), Cause::LimitReached);
         }
         let original = if is_requester { request.original_caller.as_ref() } else { Some(self.caller()) };

@@ -192,8 +192,8 @@ fn monitor_key(call: &Call) -> Option<(CallId, CallId)> {
 /// The extensions that a call counts against: the caller, and any extension that transferred or forwarded it to the
 /// PSTN. An inbound caller never counts, whatever its caller ID.
 fn calling_extensions(call: &Call) -> impl Iterator<Item = &str> {
-    let is_placed =
-        call.direction != CallDirection::Inbound && !call.is_callback() && !call.is_left_by_caller;
+    let is_exempt = call.is_callback() || super::paging::is_page(&call.scheduled_call);
+    let is_placed = call.direction != CallDirection::Inbound && !is_exempt && !call.is_left_by_caller;
     let open = call.attempts.values().filter(|attempt| attempt.end.is_none());
     let forwarders = open.filter_map(|attempt| Some(attempt.by.as_ref()?.number.as_str()));
     // If a call flow sends an extension's call to the PSTN, it still counts only once.

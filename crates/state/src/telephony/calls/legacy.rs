@@ -84,5 +84,5 @@ crate::before_version! { 7:
     /// A call has no `Provenance`.
     pub fn predates_provenance;
     /// A scheduled call to a paging group calls nobody, and no page has a `Page`.
-    pub(super) fn predates_scheduled_pages;
+    pub(crate) fn predates_scheduled_pages;
 }

@@ -14,6 +14,14 @@ use crate::numbers::barring;
 
 /// A phone needs this long after the end of one page before it answers the next by itself.
 const AFTER_PREEMPTION_MS: u64 = 500;
+/// Ends the ID of a page to an extension. An ID that a user chooses cannot contain it.
+const PAGE_MARK: char = '!';
+
+/// Whether the scheduled call with this ID pages an extension. It is free, and a group's pages must arrive together, so
+/// only the tenant's share of calls limits it.
+pub(super) fn is_page(id: &str) -> bool {
+    id.ends_with(PAGE_MARK)
+}
 
 /// The paging group that a scheduled call's first party is.
 pub(super) fn group_of<'a>(
@@ -67,13 +75,24 @@ pub(super) fn calls_of(
         if common.extension(tenant, by).is_none() {
             continue;
         }
-        let is_urgent = page == Some(Page::Emergency) && common.extension(tenant, number).is_some();
         let is_external = page.is_some() && number.starts_with('+');
+        let page = page.filter(|_| common.extension(tenant, number).is_some());
+        let is_urgent = page == Some(Page::Emergency);
+        let suffix = format!("-{number}{}", String::from_iter(page.map(|_| PAGE_MARK)));
+        let others =
+            common.all_of::<ScheduledCall>(tenant).filter(|one| page.is_some() && one.id.ends_with(&suffix));
+        let others = Vec::from_iter(others.filter(|one| one.page != Some(Page::Preempted)).cloned());
+        // Only another emergency page interrupts one.
+        let has_priority =
+            |one: &ScheduledCall| one.page == Some(Page::Emergency) && (!is_urgent || one.to == template.to);
+        if others.iter().any(has_priority) {
+            continue;
+        }
         let prefix = intercom.as_deref().filter(|_| !is_urgent && !is_external).unwrap_or_default();
         let wait_ms =
-            if is_urgent && preempt(common, step, tenant, number) { AFTER_PREEMPTION_MS } else { 0 };
+            if is_urgent && preempt(common, step, tenant, others) { AFTER_PREEMPTION_MS } else { 0 };
         calls.push(ScheduledCall {
-            id: format!("{}-{number}", template.id),
+            id: format!("{}{suffix}", template.id),
             calls: format!("{prefix}{number}"),
             at: step.now.plus_ms(wait_ms),
             by: by.clone(),
@@ -85,11 +104,13 @@ pub(super) fn calls_of(
     calls
 }
 
-/// Ends the ordinary pages to an extension. Returns whether one had begun.
-fn preempt(common: &mut Common, step: &mut ApplyStep<'_>, tenant: TenantId, extension: &str) -> bool {
-    let suffix = format!("-{extension}");
-    let is_its = |one: &&ScheduledCall| one.page == Some(Page::Ordinary) && one.id.ends_with(&suffix);
-    let pages: Vec<ScheduledCall> = common.all_of::<ScheduledCall>(tenant).filter(is_its).cloned().collect();
+/// Ends these pages. Returns whether one had begun.
+fn preempt(
+    common: &mut Common,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    pages: Vec<ScheduledCall>,
+) -> bool {
     let has_begun = pages.iter().any(|one| one.call.is_some());
     for one in pages {
         match one.call {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tandem_encoding::Record;
 
 use crate::apply::ApplyStep;
-use crate::config::{Common, ScheduledCall};
+use crate::config::{Common, Kind, Reference, ScheduledCall};
 use crate::event::EventKind;
 use crate::hours::LocalCalendar;
 use crate::ids::{ClusterTime, TenantId};
@@ -81,6 +81,15 @@ impl ScheduledCall {
     pub(super) fn between_occurrences(self) -> ScheduledCall {
         ScheduledCall { due: None, tries: 0, dispatched_at: None, call: None, ..self }
     }
+}
+
+/// A timetable must not vanish with its prompt or its holiday list. Only an extension's own calls go with it.
+pub(super) fn removal_blocker(state: &State, tenant: TenantId, kind: Kind, key: &str) -> Option<String> {
+    let own = Reference { kind, key: key.to_owned() };
+    let calls = state.referring_to(tenant, &own).filter(|by| by.kind == Kind::ScheduledCall);
+    let mut calls = calls.filter_map(|by| state.find::<ScheduledCall>(tenant, &by.key));
+    let lasting = calls.find(|one| one.repeats.is_some() && (kind != Kind::Extension || one.calls != key))?;
+    Some(format!("is used by the repeating call {}", lasting.id))
 }
 
 pub(super) fn next(state: &State, tenant: TenantId, id: &str) -> Value {

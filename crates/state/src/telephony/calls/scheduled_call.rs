@@ -82,9 +82,9 @@ pub struct ScheduledCall {
     #[serde(skip)]
     pub is_at_mobile: bool,
     /// Repeats. The timetable of a call that is placed again and again, from `at` on, until it is deleted. If omitted,
-    /// an existing call keeps its timetable. An empty object removes it, so that the call is placed once.
+    /// an existing call keeps its timetable.
     #[n(14, since = 7)]
-    #[field(kept(only = |timetable| **timetable != Timetable::default()))]
+    #[field(kept(even_empty))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repeats: Option<Box<Timetable>>,
     /// With `repeats`: when the present occurrence is due. `None` between occurrences.

@@ -310,18 +310,16 @@ fn within_dispatch_limits(common: &Common, now: ClusterTime, due: Vec<Due>) -> V
         return due;
     }
     let mut made: BTreeMap<(TenantId, String), usize> = BTreeMap::new();
-    let is_made =
-        |one: &ScheduledCall| (one.dispatched_at.is_some() || one.call.is_some()) && !one.is_due(now);
+    let is_made = |one: &ScheduledCall| {
+        (one.dispatched_at.is_some() || one.call.is_some()) && !one.is_due(now) && one.page.is_none()
+    };
     for ((tenant, _), one) in common.config().appointments.iter().filter(|(_, one)| is_made(one)) {
         *made.entry((*tenant, one.calling_extension().to_owned())).or_default() += 1;
     }
     let allowed = due.into_iter().filter(|(tenant, one)| {
         let made = made.entry((*tenant, one.calling_extension().to_owned())).or_default();
         *made += 1;
-        let pages = paging::group_of(common, *tenant, one);
-        *made <= CONCURRENT_MAX
-            || one.page == Some(Page::Emergency)
-            || pages.is_some_and(Conference::is_emergency_page)
+        *made <= CONCURRENT_MAX || one.page.is_some() || paging::group_of(common, *tenant, one).is_some()
     });
     allowed.take(PER_TICK_MAX).collect()
 }

@@ -39,6 +39,8 @@ pub(super) fn admit(
     if is_emergency {
         state.commerce.allow_emergency_callback(&state.common, new_call.tenant);
     }
+    let is_page = super::paging::is_page(&call.scheduled_call);
+    let tenants_limit = tenants_limit.filter(|_| !is_page);
     let used = match tenants_limit {
         Some(_) => state.calls.slots_of(&state.common, new_call.tenant),
         None => state.calls.count_of(new_call.tenant),
@@ -52,7 +54,8 @@ pub(super) fn admit(
     }
     let (placed, limit) = state.calls.calls_placed(&state.common, new_call.tenant, &call.from.number);
     // The first state machine version has no per-extension limit.
-    let is_counted = call.direction != CallDirection::Inbound && !call.is_callback() && !is_emergency;
+    let is_counted =
+        call.direction != CallDirection::Inbound && !call.is_callback() && !is_emergency && !is_page;
     if !legacy::predates_extension_limit(state) && is_counted && placed >= limit {
         return Err(step.limit_hit(new_call.tenant, "calls of one extension", limit));
     }

@@ -128,12 +128,12 @@ impl Conferences {
         if let Some(ConferenceStepState { conference, is_moderator, .. }) = step_state {
             let settings = common.find::<Conference>(call.tenant, &conference).cloned();
             // Several callers may have been admitted concurrently, so check the capacity again.
-            let capacity = settings.as_ref().map_or(u32::MAX, |room| room.members);
+            let capacity = settings.as_ref().map_or(usize::MAX, |room| room.capacity(common));
             let others = self
                 .participants_of(calls, call.tenant, &conference)
                 .filter(|(other, _)| other.id != call.id)
                 .count();
-            if usize::try_from(capacity).is_ok_and(|capacity| others >= capacity) {
+            if others >= capacity {
                 return emit_conference_event(step, call, &conference, ConferenceEventKind::Full);
             }
             let pages = settings.as_ref().is_some_and(|room| room.pages);

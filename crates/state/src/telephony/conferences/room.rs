@@ -70,7 +70,7 @@ pub struct Conference {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub pages: bool,
     /// Recording. A prompt among the tenant's objects that a paging group plays to its phones, in place of the caller's
-    /// voice. The caller's own call ends at once. If omitted, it keeps its value; an empty string removes it.
+    /// voice. The caller hears a confirmation. If omitted, it keeps its value; an empty string removes it.
     /// Example: `"lockdown"`.
     #[n(13, since = 7)]
     #[field(kept)]
@@ -104,6 +104,12 @@ impl Conference {
     /// The prompt that a paging group plays.
     pub fn recording(&self) -> Option<&str> {
         self.plays.as_deref().filter(|_| self.pages)
+    }
+
+    /// The most participants. A paging group has room for all its phones and the caller.
+    pub fn capacity(&self, common: &crate::config::Common) -> usize {
+        let has_all = self.pages && !crate::calls::legacy::predates_scheduled_pages(common);
+        (self.members as usize).max(if has_all { self.calls.len() + 1 } else { 0 })
     }
 
     pub fn is_emergency_page(&self) -> bool {

@@ -53,6 +53,11 @@ impl<'a> Leaver<'a> {
             own.leave(&mut room.moderators, |one| one);
             own.leave(&mut room.calls, |one| one);
         });
+        self.edit(|own, call: &mut ScheduledCall| {
+            if call.repeats.is_some() && call.calls != own.number {
+                own.hand_over(&mut call.by);
+            }
+        });
         self.edit(|own, mailbox: &mut SharedMailbox| {
             own.leave(&mut mailbox.members, |one| one);
             own.hand_over(&mut mailbox.reception);

@@ -1,7 +1,7 @@
 use super::*;
 use crate::IntegrationAction;
 use crate::command::Command;
-use crate::config::{Conference, HolidayList, Number, Page, Tenant};
+use crate::config::{Conference, HolidayList, Number, Object, Page, Tenant};
 use crate::fixture::{leased, propose, run};
 use crate::tables::NEWEST_APPLY_VERSION;
 
@@ -22,6 +22,7 @@ fn school(times: Value) -> State {
     );
     put::<Conference>(&mut state, json!({"name": "all", "pages": true, "calls": ["101", "102"]}));
     put::<Number>(&mut state, json!({"number": "803", "to": {"room": "all"}}));
+    state.common.put_resource(ACME, Object { name: "bell".into(), ..Object::default() });
     let repeats = json!({"times": times, "holiday_lists": ["breaks"]});
     let bell = json!({"id": "bell", "calls": "803", "by": "101", "to": {"play": "bell"}, "repeats": repeats});
     put::<ScheduledCall>(&mut state, bell);
@@ -108,4 +109,17 @@ fn a_scheduled_page_needs_the_rights_of_a_page_by_phone() {
     );
     assert_eq!(field(&state, &bell), Some("by"));
     assert_eq!(field(&state, &ScheduledCall { by: "102".into(), ..bell }), None);
+}
+
+#[test]
+fn a_timetable_keeps_what_it_needs_from_being_deleted() {
+    let state = school(json!(["Mon 08:55"]));
+    for (kind, key, is_kept) in [
+        (Kind::Object, "bell", true),
+        (Kind::HolidayList, "breaks", true),
+        (Kind::Extension, "101", true),
+        (Kind::Extension, "102", false),
+    ] {
+        assert_eq!(removal_blocker(&state, ACME, kind, key).is_some(), is_kept, "{key}");
+    }
 }
