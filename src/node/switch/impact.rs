@@ -37,6 +37,12 @@ pub(super) fn of_trial(switch: &Switch, trial: Trial<'_>) -> ImpactView {
     if has_money {
         add_money(before, &impact, &mut view);
     }
+    view.note_messages.extend((impact.calls_with_unknown_choice > 0).then(|| {
+        message!(
+            choices_unknown(count = impact.calls_with_unknown_choice),
+            "{count} caller(s) dialled an extension or a code in a menu; a change behind that menu is not shown for them"
+        )
+    }));
     if impact.is_cut_short {
         let tried = impact.calls_tried;
         view.note_messages.push(message!(replay_cut_short(tried), "the time ran out after {tried} calls"));

@@ -313,14 +313,14 @@ pub(super) fn route_inbound(
     Err(NoRoute { to: callee, cause })
 }
 
-/// Follows a route as `explain` does, for a caller who sends `keys` as DTMF.
+/// Follows a route as `explain` does, for a caller who sends `keys` as DTMF, and whose first rings are not answered.
 pub(super) fn destination_of(
     ctx: &NodeContext<'_>,
     tenant: TenantId,
-    (caller, keys): (&Party, &str),
+    (caller, keys, rings_out): (&Party, &str, usize),
     (direction, route): (CallDirection, &Route),
 ) -> Result<CallDestination, Cause> {
-    let mut walk = Walk::new(ctx, tenant, caller, direction).with_keys(keys);
+    let mut walk = Walk::new(ctx, tenant, caller, direction).repeating(keys, rings_out);
     match outcome_of_route(&mut walk, &mut Steps::new(), None, route) {
         Outcome::Refused(cause, _) => Err(cause),
         _ => Ok(walk.into_destination()),

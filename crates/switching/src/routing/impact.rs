@@ -87,6 +87,8 @@ pub struct Impact {
     pub is_cut_short: bool,
     /// The affected calls whose margin is missing, because a carrier's cost is not known.
     pub calls_without_cost: u64,
+    /// The calls in which the caller has dialled something in a menu that the replay cannot repeat.
+    pub calls_with_unknown_choice: u64,
     /// Only the affected tenants.
     pub tenants: BTreeMap<TenantId, TenantImpact>,
     /// The latest calls of each effect.
@@ -111,6 +113,7 @@ pub fn of_change(
             break;
         }
         impact.calls_tried += 1;
+        impact.calls_with_unknown_choice += u64::from(call.has_unknown_choice);
         let both = (before.run(&ctx, &call, start), after.run(&ctx, &call, start));
         if let Some(affected) = impact.count(call, both) {
             let latest = listed.entry(affected.effect).or_default();

@@ -1,6 +1,8 @@
 //! Takes an explained call through its call flows. Each number is resolved by the code that resolves it for a real
 //! call, and the first party that rings answers.
 
+use std::cell::Cell;
+
 use tandem_callflow::simulation::{AGENT_ANSWERS, TranscriptLine, ringing_text};
 use tandem_callflow::{Progress, TurnRequest};
 use tandem_state::calls::{Decision, DecisionKind};
@@ -56,6 +58,8 @@ pub(super) struct Walk<'a> {
     flows: usize,
     /// The DTMF that the caller has yet to send.
     keys: &'a str,
+    /// How many of the next rings nobody answers.
+    rings_out: Cell<usize>,
     /// The steps at which the call has come to a party, a queue, a conference or a mailbox, in all its flows.
     arrivals: Vec<Message>,
     last_prompt: Option<Message>,
@@ -68,12 +72,23 @@ impl<'a> Walk<'a> {
         caller: &'a Party,
         direction: CallDirection,
     ) -> Self {
-        let (members, arrivals) = (Vec::new(), Vec::new());
-        Walk { ctx, tenant, caller, direction, members, flows: 0, keys: "", arrivals, last_prompt: None }
+        let (members, arrivals, rings_out) = Default::default();
+        Walk {
+            ctx,
+            tenant,
+            caller,
+            direction,
+            members,
+            flows: 0,
+            keys: "",
+            rings_out,
+            arrivals,
+            last_prompt: None,
+        }
     }
 
-    pub(super) fn with_keys(self, keys: &'a str) -> Self {
-        Walk { keys, ..self }
+    pub(super) fn repeating(self, keys: &'a str, rings_out: usize) -> Self {
+        Walk { keys, rings_out: Cell::new(rings_out), ..self }
     }
 
     /// Where the call has gone. A call that reaches nobody ends with the last prompt that the caller hears.
@@ -112,7 +127,12 @@ impl<'a> Walk<'a> {
         let (view, tenant) = (self.ctx.view, self.tenant);
         let unanswered = |to: &[String], progress: &Progress| {
             let position = start.with_progress(progress);
-            failure(&position, &self.resolve(&position, payer, to))
+            let found = self.resolve(&position, payer, to);
+            failure(&position, &found).or_else(|| {
+                let is_ringing = !to.is_empty() && jump(&position, &found).is_none();
+                self.rings_out.set(self.rings_out.get().checked_sub(1).filter(|_| is_ringing)?);
+                Some(position.outcome_of(Cause::NoAnswer))
+            })
         };
         let ring_group = |request: &TurnRequest| view.ring_groups.next_turn(view, tenant, request);
         let call =

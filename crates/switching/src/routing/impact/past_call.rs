@@ -1,11 +1,11 @@
 //! Reads from CDRs what callers have done, and gives each call its time in the weeks after a change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use tandem_state::calls::DecisionKind;
-use tandem_state::{CallDirection, CallId, Cdr, ClusterTime, InteractionId, State, TenantId};
+use tandem_state::{CallDirection, CallId, Cause, Cdr, ClusterTime, InteractionId, State, TenantId};
 
 use crate::routing::explain::ANONYMOUS;
 
@@ -28,6 +28,10 @@ pub struct PastCall {
     pub(super) seconds: u32,
     /// The caller's choices in menus.
     pub(super) keys: String,
+    /// The caller has dialled an extension or several digits in a menu, which the replay cannot repeat.
+    pub(super) has_unknown_choice: bool,
+    /// How often the call has rung until the ring time was over.
+    pub(super) rings_out: usize,
     pub(super) account_code: String,
     /// The trunk that has brought an inbound call.
     pub(super) trunk: String,
@@ -50,6 +54,8 @@ struct Parts {
     end: ClusterTime,
     trunk: String,
     forwards: Vec<Forward>,
+    /// The seconds in which attempts have rung out. Those of a group end together.
+    rung_out: BTreeSet<u64>,
 }
 
 impl Parts {
@@ -58,6 +64,7 @@ impl Parts {
         let direction = cdr.summary.as_ref().map_or(cdr.direction, |summary| summary.direction);
         self.answer = self.answer.into_iter().chain(cdr.answer).min();
         self.end = self.end.max(cdr.end);
+        self.rung_out.extend((cdr.cause == Cause::NoAnswer).then_some(cdr.end.0 / 1_000));
         if is_first {
             self.call = Some(PastCall::of(&cdr, direction));
         }
@@ -75,13 +82,13 @@ impl Parts {
     }
 
     fn into_call(self) -> Option<PastCall> {
-        let Parts { call, answer, end, trunk, forwards } = self;
+        let Parts { call, answer, end, trunk, forwards, rung_out } = self;
         let call = call?;
         // An inbound call is charged through all its menus and transfers.
         let whole = answer.map_or(0, |answer| (end.since_ms(answer).saturating_add(500) / 1_000).max(1));
         let is_inbound = call.direction == CallDirection::Inbound;
         let seconds = if is_inbound { u32::try_from(whole).unwrap_or(u32::MAX) } else { call.seconds };
-        Some(PastCall { end, seconds, trunk, forwards, ..call })
+        Some(PastCall { end, seconds, trunk, forwards, rings_out: rung_out.len(), ..call })
     }
 }
 
@@ -92,8 +99,13 @@ impl PastCall {
         let timeline = summary.map(|summary| &summary.timeline);
         let called = timeline.map(|timeline| timeline.dialled()).filter(|number| !number.is_empty());
         let called = called.unwrap_or(&first.to.number);
-        let decisions = timeline.into_iter().flat_map(|timeline| timeline.entries()).map(|one| &one.decision);
-        let keys = decisions.filter_map(|one| match one.kind {
+        let decisions =
+            || timeline.into_iter().flat_map(|timeline| timeline.entries()).map(|one| &one.decision);
+        let has_unknown_choice = decisions().any(|one| match one.kind {
+            DecisionKind::Menu => one.result.is_empty(),
+            kind => matches!(kind, DecisionKind::DirectDial | DecisionKind::Directory),
+        });
+        let keys = decisions().filter_map(|one| match one.kind {
             DecisionKind::Menu if one.result.len() == 1 => Some(one.result.as_str()),
             _ => None,
         });
@@ -107,6 +119,8 @@ impl PastCall {
             end: first.end,
             seconds: first.billed_s,
             keys: keys.collect(),
+            has_unknown_choice,
+            rings_out: 0,
             account_code: first.account_code.clone(),
             trunk: String::new(),
             forwards: Vec::new(),

@@ -109,8 +109,13 @@ impl Usage {
             Ok(route) if route.direction == CallDirection::Outbound => {
                 self.send(ctx, tenant, (&route, call.seconds), sums)
             }
-            Ok(route) => explain::destination_of(ctx, tenant, (&from, &call.keys), (call.direction, &route))
-                .map_or_else(Fate::Refused, Fate::Internal),
+            Ok(route) => explain::destination_of(
+                ctx,
+                tenant,
+                (&from, &call.keys, call.rings_out),
+                (call.direction, &route),
+            )
+            .map_or_else(Fate::Refused, Fate::Internal),
             Err(refused) => unrouted(refused),
         }
     }

@@ -157,6 +157,24 @@ fn callers_keep_their_hour_and_their_choice_in_a_menu() {
 }
 
 #[test]
+fn a_call_that_rang_out_meets_the_step_behind_it_and_an_unknown_choice_is_counted() {
+    let flow = |backup: &str| {
+        let steps = json!({"first": {"dial": {"to": ["101"]}, "then": {"no_answer": "next"}},
+            "next": {"voicemail": {"of": backup}}});
+        vec![put::<Callflow>("acme", json!({"name": "front", "start": "first", "steps": steps}))]
+    };
+    let (node, mut before) = (Node::default(), changed(&provider(), flow("101")));
+    let (node_epoch, binding) = (tandem_state::NodeEpoch(1), fixture::binding());
+    fixture::apply(&mut before, 2_000, Command::Bind { node_epoch, binding, replaces: None });
+    let calls = [inbound(10 * HOUR, ""), Cdr { cause: Cause::NoAnswer, ..inbound(11 * HOUR, "1") }];
+    let after = &changed(&before, flow("102"));
+    let change = Change { after, rates: &[], at: ClusterTime(NOW), seller: Seller::Nobody };
+    let impact = of_change(&node.context(&before, NOW), &change, &mut calls.into_iter(), &|| false);
+    assert_eq!(Vec::from_iter(impact.calls.iter().map(|one| one.call.start.0)), [MONDAY + 11 * HOUR]);
+    assert_eq!(impact.calls_with_unknown_choice, 1);
+}
+
+#[test]
 fn a_tenant_learns_neither_money_nor_trunks() {
     let calls = [outbound(10 * HOUR)];
     let cheaper =
