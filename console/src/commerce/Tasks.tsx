@@ -22,6 +22,7 @@ const KINDS: Record<Task["kind"], string> = {
   invitation: "Invitation by e-mail",
   transcript: "Transcript",
   redelivery: "Retry of a skipped delivery",
+  missed_call: "Notice of a missed call",
 };
 
 function titleOf({ kind, subject }: Task): string {
@@ -43,6 +44,7 @@ function pathOf({ kind, tenant, subject }: Task): string {
     invitation: "/settings",
     transcript: "/speech-services",
     redelivery: "/skipped-deliveries",
+    missed_call: tenantPath(tenant ?? "", "missed-calls"),
   }[kind];
 }
 
