@@ -71,5 +71,9 @@ export async function openTab(page: Page, hub: string, name: string): Promise<vo
   await page.getByRole("main").getByRole("navigation", { name: hub }).getByRole("link", { name }).click();
 }
 
+/** Agrees whenever a form asks about its effect on the calls that the test has made. */
+export const acceptEffects = (page: Page): Promise<void> =>
+  page.addLocatorHandler(page.getByRole("button", { name: "Save this change" }), (button) => button.click());
+
 /** A phone number as the console shows it. */
 export const phoneText = (number: string) => parsePhoneNumberFromString(number)?.formatInternational() ?? number;

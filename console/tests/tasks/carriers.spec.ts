@@ -104,7 +104,7 @@ test("an operator imports a rate sheet, browses its rates and withdraws it", asy
   await page.getByRole("button", { name: "Skip “Tax”" }).click();
   await page.getByRole("checkbox", { name: "Remember this mapping" }).check();
   await page.getByRole("button", { name: "Preview changes" }).click();
-  await expect(page.getByRole("group", { name: "Newly callable" })).toContainText("1");
+  await expect(page.getByRole("group", { name: "Newly priced" })).toContainText("1");
   await expect(page.getByRole("row", { name: "+4930" })).toContainText(/€0\.02 per minute.*€0\.0125 per minute/);
   await expect(page.getByRole("group", { name: "Price increases" })).toContainText("1");
   expect(await versions()).toEqual([]);
@@ -149,7 +149,7 @@ test("the preview shows removed prefixes, ignored columns and a scheduled versio
   await preview("Destination,Prefix,Rate,Comment\nUK,44,0.01,Fixed\n");
   await expect(page.getByRole("row", { name: "+4477" })).toContainText("Removed, falls back to +44");
   await expect(page.getByRole("row", { name: "+225" })).toContainText("Removed, no longer callable");
-  await expect(page.getByRole("group", { name: "No longer callable" })).toContainText("1");
+  await expect(page.getByRole("group", { name: "Removed or barred" })).toContainText("1");
   await expect(page.getByText("removes 1 prefix whose numbers fall back")).toBeVisible();
   await expect(page.getByText("The column “Comment” is not imported.")).toBeVisible();
 

@@ -2,7 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import type { Locator, Page } from "@playwright/test";
-import { choose, expect, openPage, phoneText } from "../fixtures.ts";
+import { acceptEffects, choose, expect, openPage, phoneText } from "../fixtures.ts";
 import { type Practice, ZONE, test } from "../support/practice.ts";
 import { type Account, type Call, type SipAgent, header, statusOf } from "../support/sipAgent.ts";
 import { Audio, toneFile } from "../support/tones.ts";
@@ -385,6 +385,7 @@ async function checkCalls(page: Page, practice: Practice, phones: Phones, nightK
 
 test("an office manager sets up a dental practice, and its calls work", async ({ page, logIn, practice }) => {
   test.setTimeout(900_000);
+  await acceptEffects(page);
   const email = address(practice, "manager");
   await logIn("tenant_admin", { tenant: practice.tenant, user: { email, password: PASSWORD } });
   await test.step("two-factor login", () => logInWithSecondFactor(page, email));

@@ -22,6 +22,7 @@ export function RateDialog({ name, deck, rate, onClose }: Props) {
   const { currency, rates = [] } = deck;
   const others = rates.filter((other) => !rate || keyOf(other) !== keyOf(rate));
   const save = (rates: Rate[]) => api.put("/v1/rate-decks/{key}", { path: { key: name }, body: { ...deck, rates } });
+  const ratesWith = (edited: Rate) => [...others, edited.barred ? { ...edited, per_minute: "0" } : edited];
   const form = useForm({
     initial: rate ?? BLANK,
     validate: ({ prefix, increments, ...prices }) => ({
@@ -36,7 +37,8 @@ export function RateDialog({ name, deck, rate, onClose }: Props) {
       connect: badAmount(prices.connect),
       minimum: badAmount(prices.minimum),
     }),
-    onSubmit: (edited) => save([...others, edited.barred ? { ...edited, per_minute: "0" } : edited]),
+    onSubmit: (edited) => save(ratesWith(edited)),
+    effect: (edited) => ({ url: `/v1/rate-decks/${name}`, body: { ...deck, rates: ratesWith(edited) } }),
     success: t("Rate saved"),
     onSuccess: onClose,
   });

@@ -1,8 +1,11 @@
 import { Alert, List, Pagination, Text } from "@mantine/core";
 import { Info, TriangleAlert } from "lucide-react";
-import { useState } from "react";
-import { t } from "../../i18n";
-import { Section, SimpleTable, Stat, StatGrid, formatDateTime, formatNumber } from "../../kit";
+import { type ReactNode, useState } from "react";
+import { useMay } from "../../api";
+import { Effect } from "../../effect/Effect";
+import { rich, t } from "../../i18n";
+import { Section, SimpleTable, Stat, StatGrid, TextLink, formatDateTime, formatNumber } from "../../kit";
+import { dayOf } from "../../kit/form/localTime";
 import { type Rate, describeRate, keyOf } from "../decks/rates";
 import { destinationOf } from "../destination";
 import { inWords, scheduledVersionIn } from "./messages";
@@ -78,6 +81,18 @@ function Changes({ preview, currency }: { preview: Preview; currency?: string })
   );
 }
 
+/** The replay knows only the destinations that somebody has called. */
+function UntriedNote({ since }: { since: string }) {
+  const link = (text: ReactNode) => <TextLink href={`/reports/below-cost?day=${dayOf(since)}`}>{text}</TextLink>;
+  return (
+    <Text size="sm">
+      {t("Calls to other destinations can stop too, if they would be sold below cost.")}{" "}
+      {useMay()("GET /v1/reports/below-cost") &&
+        rich("After the import, <link>Sold below cost</link> lists all of them.", { link })}
+    </Text>
+  );
+}
+
 export function PreviewStep({ preview, job, currency }: { preview: Preview; job: ImportJob; currency?: string }) {
   const { rows, ending, dearer, later = [], note_messages: notes = [], changes, unread_columns: ignored } = preview;
   const fallbacks = changes.filter(fallsBack).length;
@@ -101,11 +116,13 @@ export function PreviewStep({ preview, job, currency }: { preview: Preview; job:
         )}
       </Text>
       <ScheduledVersions deck={job.deck} notes={notes} />
+      <Effect impact={preview.impact} />
+      <UntriedNote since={preview.since} />
       <StatGrid>
-        <Stat label={t("Newly callable")} value={formatNumber(preview.new)} />
+        <Stat label={t("Newly priced")} value={formatNumber(preview.new)} />
         <Stat label={t("Price increases")} value={formatNumber(dearer)} tone={dearer ? "warning" : undefined} />
         <Stat label={t("Price decreases")} value={formatNumber(preview.cheaper)} />
-        <Stat label={t("No longer callable")} value={formatNumber(ending)} tone={ending ? "bad" : undefined} />
+        <Stat label={t("Removed or barred")} value={formatNumber(ending)} tone={ending ? "bad" : undefined} />
       </StatGrid>
       {ending > 0 && (
         <Alert color="yellow" icon={<TriangleAlert size={18} />}>

@@ -18,6 +18,7 @@ function TrunkForm({ name, saved }: { name: string; saved: Trunk }) {
     draft: `trunk/${name}`,
     validate: (trunk) => validate(trunk, saved),
     onSubmit: (trunk) => api.put("/v1/trunks/{key}", { path: { key: name }, body: toBody(trunk, saved) }),
+    effect: (trunk) => ({ url: `/v1/trunks/${name}`, body: toBody(trunk, saved) }),
     success: "Trunk saved",
     onSuccess: close,
   });

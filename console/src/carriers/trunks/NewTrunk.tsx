@@ -19,6 +19,10 @@ export default function NewTrunk() {
       const name = tidyName(trunk.name);
       return api.create("/v1/trunks/{key}", { path: { key: name }, body: toBody({ ...trunk, name }) });
     },
+    effect: (trunk) => {
+      const name = tidyName(trunk.name);
+      return { url: `/v1/trunks/${encodeURIComponent(name)}`, body: toBody({ ...trunk, name }) };
+    },
     success: "Trunk added",
     onSuccess: (trunk) => navigate(trunkPath(trunk.name) + (trunk.teams ? "" : "?step=test")),
   });

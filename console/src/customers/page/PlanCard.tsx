@@ -13,6 +13,7 @@ function PlanDialog({ customer, onClose }: { customer: Customer; onClose: () => 
   const form = useForm({
     initial: customer,
     onSubmit: (body) => api.put("/v1/tenants/{tenant}", { path: { tenant: customer.name ?? "" }, body }),
+    effect: (body) => ({ url: `/v1/tenants/${customer.name}`, body }),
     success: t("Plan changed"),
     onSuccess: onClose,
   });

@@ -14,6 +14,13 @@ export const FREE_CLASSES = [...CLASS_OPTIONS, { value: "stream", label: t("Audi
 
 export const NEW_PLAN: Plan = { free_classes: ["domestic"] };
 
+function toBody(values: Plan, saved: Plan): Plan {
+  // The server keeps a term that is omitted, so an emptied one is sent as 0.
+  const months = values.minimum_months ?? (saved.minimum_months ? 0 : undefined);
+  const days = values.notice_days ?? (typeof saved.notice_days === "number" ? -1 : undefined);
+  return { ...values, minimum_months: months, notice_days: days, prices: inDateOrder(values.prices) };
+}
+
 export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void }) {
   const isNew = plan.name === undefined;
   const prefix = useOwnPrefix();
@@ -28,12 +35,10 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
     }),
     onSubmit: (values) => {
       const name = `${isNew ? prefix : ""}${values.name ?? ""}`;
-      // The server keeps a term that is omitted, so an emptied one is sent as 0.
-      const months = values.minimum_months ?? (saved.minimum_months ? 0 : undefined);
-      const days = values.notice_days ?? (typeof saved.notice_days === "number" ? -1 : undefined);
-      const body = { ...values, name, minimum_months: months, notice_days: days, prices: inDateOrder(values.prices) };
+      const body = { ...toBody(values, saved), name };
       return (isNew ? api.create : api.put)("/v1/plans/{key}", { path: { key: name }, body });
     },
+    effect: isNew ? undefined : (values) => ({ url: `/v1/plans/${plan.name}`, body: toBody(values, saved) }),
     success: t("Plan saved"),
     onSuccess: onClose,
   });

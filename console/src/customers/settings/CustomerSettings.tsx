@@ -36,6 +36,12 @@ function errorsOf({ account, dial_rules: rules, domain, isDomainConfirmed }: Val
   };
 }
 
+function toBody(values: Values): Values {
+  // The server keeps an allowance that is omitted, so an emptied one is sent as 0.
+  const account = values.account && { ...values.account, survival_allowance: values.account.survival_allowance ?? "0" };
+  return { ...values, account, ...outboundBody(values), isDomainConfirmed: undefined };
+}
+
 function DomainConfirmation() {
   const { value = false, error, onChange } = useField<boolean>("isDomainConfirmed");
   return (
@@ -58,15 +64,8 @@ function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
     initial: saved,
     draft: `customer/${tenant}`,
     validate: (values) => errorsOf(values, saved),
-    onSubmit: (values) => {
-      // The server keeps an allowance that is omitted, so an emptied one is sent as 0.
-      const account = values.account && {
-        ...values.account,
-        survival_allowance: values.account.survival_allowance ?? "0",
-      };
-      const body: Values = { ...values, account, ...outboundBody(values), isDomainConfirmed: undefined };
-      return api.put("/v1/tenants/{tenant}", { path: { tenant }, body });
-    },
+    onSubmit: (values) => api.put("/v1/tenants/{tenant}", { path: { tenant }, body: toBody(values) }),
+    effect: (values) => ({ url: `/v1/tenants/${tenant}`, body: toBody(values) }),
     success: t("Settings saved"),
   });
   const { domain, account, currency } = form.values;

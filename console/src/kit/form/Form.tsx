@@ -6,6 +6,7 @@ import type { Operation } from "../../api/types";
 import { t, verbatim } from "../../i18n";
 import { type HistoryOf, HistorySection } from "../HistorySection";
 import { ErrorAlert, FailedReads } from "../states";
+import { EffectSlot } from "./EffectSlot";
 import { getPath } from "./paths";
 import type { FieldInfo, FormState } from "./useForm";
 
@@ -95,6 +96,7 @@ export function Form(props: FormProps) {
           )}
           {children}
           {isFrozen && <Text size="sm">{t("Changes are not possible while this account is frozen.")}</Text>}
+          {form.effect && <EffectSlot {...form.effect} />}
           {Boolean(form.error) && <FormError error={form.error} reload={form.reload} />}
           {submitLabel !== false && !readOnly && (
             <Group className="form-actions" justify="flex-end" gap="xs" data-dirty={form.isDirty || undefined}>

@@ -5,6 +5,7 @@ import { t } from "../../i18n";
 import { toast } from "../toast";
 import { EditedFields } from "./conflicts";
 import { type Edit, loadDraft, saveDraft } from "./drafts";
+import type { EffectProps, TriedWrite } from "./EffectSlot";
 import { useLeaveGuard } from "./leaveGuard";
 import { getPath, isWithin, setPath } from "./paths";
 import { fieldOfError } from "./serverErrors";
@@ -19,6 +20,8 @@ export interface FormOptions<T, Result> {
   draft?: string;
   validate?: (values: T) => FormErrors;
   onSubmit: (values: T) => Promise<Result>;
+  /** The write that `onSubmit` makes. The form shows its effect on recent calls, and asks before it affects any. */
+  effect?: (values: T) => TriedWrite;
   /** The toast after a successful submission. */
   success?: string;
   onSuccess?: (result: Result, values: T) => void;
@@ -40,6 +43,8 @@ export interface FormState<T = unknown> {
   isSubmitting: boolean;
   /** Whether the edits come from a stored draft. */
   isRestored: boolean;
+  /** Set while a form with the option `effect` has edits. */
+  effect?: EffectProps;
   set: (path: string, value: unknown) => void;
   /** Discards the edits and the draft. */
   reset: () => void;
@@ -86,6 +91,7 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
   const [errors, setErrors] = useState<FormErrors>({});
   const [error, setError] = useState<unknown>();
   const [isSubmitting, setSubmitting] = useState(false);
+  const [isAsked, setAsked] = useState(false);
   const focusFirstError = useErrorFocus();
   const submitted = useRef<Edit[]>(undefined);
   const values = edits.reduce<unknown>((root, [path, value]) => setPath(root, path, value), initial) as T;
@@ -106,6 +112,7 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
   const reset = () => {
     if (draft) saveDraft(draft, [], () => false);
     edited.clear();
+    setAsked(false);
     setEdits([]);
     setErrors({});
     setError(undefined);
@@ -143,7 +150,7 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
     focusFirstError();
   };
 
-  const submit = async () => {
+  const save = async () => {
     if (isSubmitting || !check()) return;
     const changes = edited.takeOverwritten(initial, values).map(describeChange).join(", ");
     if (changes) {
@@ -170,6 +177,15 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
     setSubmitting(false);
   };
 
+  const decide = (saves: boolean) => {
+    setAsked(false);
+    if (saves) void save();
+  };
+  const writeOf = options.effect;
+  const effect = writeOf && (isDirty || isAsked) ? { write: () => writeOf(values), isAsked, decide } : undefined;
+  const submit = async () => (effect ? setAsked(!isSubmitting && check()) : save());
+
   const isRestored = isDirty && edits.some((edit) => restored.includes(edit));
-  return { values, errors, error, isDirty, isSubmitting, isRestored, set, reset, reload, check, submit, register };
+  const state = { values, errors, error, isDirty, isSubmitting: isSubmitting || isAsked, isRestored, effect };
+  return { ...state, set, reset, reload, check, submit, register };
 }

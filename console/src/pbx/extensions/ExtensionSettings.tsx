@@ -1,5 +1,5 @@
 import { Autocomplete, Switch } from "@mantine/core";
-import { api, useMay, useSession, useTenant } from "../../api";
+import { api, apiUrl, useMay, useSession, useTenant } from "../../api";
 import { EmergencySection } from "../../emergency/ExtensionSection";
 import { locationOf } from "../../emergency/fields";
 import { t } from "../../i18n";
@@ -107,22 +107,25 @@ function Advanced() {
   );
 }
 
+function toBody(values: Extension, saved: Extension): Extension {
+  const numbers = { mobile: toNumber(values.mobile), caller_id: toNumber(values.caller_id) };
+  // The server keeps the networks if they are omitted.
+  const pbx = values.pbx && { ...values.pbx, networks: values.pbx.networks ?? [] };
+  const call_barring = values.call_barring?.map((rule) => rule.trim()).filter(Boolean);
+  const body = { ...values, ...numbers, pbx, call_barring, location: locationOf(values, saved) };
+  // The API refuses `ring_mobile` in these cases, and turns it off if it is omitted.
+  if (!body.mobile || pbx) delete body.ring_mobile;
+  return body;
+}
+
 export function ExtensionSettings({ extension }: { extension: Extension }) {
   const path = { tenant: useTenant(), key: extension.number ?? "" };
   const code = useFeatureCodes().of("group_pickup");
   const form = useForm({
     initial: extension,
     draft: `extensions/${path.tenant}/${path.key}`,
-    onSubmit: (values) => {
-      const numbers = { mobile: toNumber(values.mobile), caller_id: toNumber(values.caller_id) };
-      // The server keeps the networks if they are omitted.
-      const pbx = values.pbx && { ...values.pbx, networks: values.pbx.networks ?? [] };
-      const call_barring = values.call_barring?.map((rule) => rule.trim()).filter(Boolean);
-      const body = { ...values, ...numbers, pbx, call_barring, location: locationOf(values, extension) };
-      // The API refuses `ring_mobile` in these cases, and turns it off if it is omitted.
-      if (!body.mobile || pbx) delete body.ring_mobile;
-      return api.put(EXTENSION, { path, body });
-    },
+    onSubmit: (values) => api.put(EXTENSION, { path, body: toBody(values, extension) }),
+    effect: (values) => ({ url: apiUrl(EXTENSION, { path }), body: toBody(values, extension) }),
     success: t("Extension saved"),
   });
   return (

@@ -1,5 +1,5 @@
 import { Suspense, lazy } from "react";
-import { type Schemas, api, useGet, useMay, useSession, useTenant } from "../../api";
+import { type Schemas, api, apiUrl, useGet, useMay, useSession, useTenant } from "../../api";
 import { AddressSection } from "../../emergency/NumberSection";
 import { t } from "../../i18n";
 import { ConfirmButton, DescriptionList, Form, Loaded, Page, Section, SelectField, formatAmount } from "../../kit";
@@ -69,6 +69,7 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
       };
       return api.put(NUMBER, { path, body });
     },
+    effect: ({ to }) => ({ url: apiUrl(NUMBER, { path }), body: { ...saved, to } }),
     success: t("Number saved"),
   });
   return (

@@ -146,6 +146,12 @@ export function useRoutedForm<Values extends object>(type: Routed, { initial, va
         : createWithNumber(tenant, join(type.kind, key), number, create));
       return key;
     },
+    effect: saved
+      ? (values) => ({
+          url: apiUrl(PATHS[type.kind], { path: { tenant, key: saved } }),
+          body: { ...toBody(values), name: saved },
+        })
+      : undefined,
     success: type.texts.saved,
     onSuccess: (key) => (saved ? inPlace?.close() : navigate(tenantPath(tenant, type.page, key), { replace: true })),
   });
