@@ -2,7 +2,8 @@
 
 import { Group } from "@mantine/core";
 import { Building2, Plus, ShieldCheck, Wallet } from "lucide-react";
-import { type Schemas, useAll, useSession } from "../api";
+import { Suspense, lazy, useState } from "react";
+import { type Schemas, useAll, useMay, useSession } from "../api";
 import { t } from "../i18n";
 import {
   DataTable,
@@ -21,7 +22,10 @@ import { May } from "../kit/rights";
 import { Detail } from "../shop/Detail";
 import { type Customer, balanceTone, usePlanTitle } from "./account";
 import { BLOCK_COLUMNS } from "./blocks";
+import { SelectionBar } from "./bulk/SelectionBar";
 import { StandingBadge } from "./standing/StandingBadge";
+
+const ChangeList = lazy(() => import("./bulk/ChangeList"));
 
 const newCustomer = (
   <May to="PUT /v1/tenants/{tenant}">
@@ -60,6 +64,9 @@ function Customers() {
   const blocks = useAll("/v1/blocks").data;
   const blocked = blocks && new Set(blocks.map((block) => block.tenant));
   const planTitle = usePlanTitle();
+  const [selected, setSelected] = useState<string[]>([]);
+  const mayChange = useMay()("POST /v1/customer-changes");
+  const filter = role === "reseller" ? `reseller:${tenant}` : undefined;
   const amount = (field: "balance" | "spent_this_month") => (customer: Customer) =>
     formatAmount(accounts.get(customer.name ?? "")?.[field], customer.currency);
   const status = ({ name = "", ...customer }: Customer) => (
@@ -71,7 +78,9 @@ function Customers() {
       label={t("Customers")}
       search={t("Name, domain or plan")}
       defaultSort="name"
-      query={{ filter: role === "reseller" ? `reseller:${tenant}` : undefined }}
+      query={{ filter }}
+      selection={mayChange ? { keys: selected, onChange: setSelected, labelOf } : undefined}
+      toolbar={selected.length > 0 && <SelectionBar {...{ selected, filter }} onChange={setSelected} />}
       csv={["name", "domain", "timezone", "currency", "reseller", "account.rate_deck", "account.plans", "display_name"]}
       rowKey={(customer) => customer.name}
       rowHref={(customer) => tenantPath(customer.name ?? "")}
@@ -186,6 +195,12 @@ const Blocks = () => (
 
 export default function CustomerList() {
   const { role, tenant } = useSession();
+  const changes = (
+    <Suspense>
+      <ChangeList />
+    </Suspense>
+  );
+  const seesChanges = useMay()("GET /v1/customer-changes");
   const ownAccount = role === "reseller" && tenant && (
     <LinkButton href={tenantPath(tenant)} variant="default">
       {t("Your own account")}
@@ -207,6 +222,7 @@ export default function CustomerList() {
           { value: "all", label: t("All customers"), content: <Customers /> },
           { value: "balances", label: t("Balances"), content: <Balances /> },
           { value: "blocks", label: t("Fraud blocks"), content: <Blocks /> },
+          ...(seesChanges ? [{ value: "changes", label: t("Bulk changes"), content: changes }] : []),
         ]}
       />
     </Page>

@@ -15,6 +15,7 @@ export const routes: PageRoute[] = [
     nav: { group: "customers", label: t("Customers"), icon: Building2, order: 10 },
   },
   { path: "/customers/new", needs: "PUT /v1/tenants/{tenant}", load: () => import("./wizard/NewCustomer") },
+  { path: "/customer-changes/:id", needs: "GET /v1/customer-changes/{id}", load: () => import("./bulk/ChangePage") },
   {
     path: "/invoices",
     needs: "GET /v1/invoices",

@@ -95,6 +95,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   low_balance: [t("Low balance"), ofTenant()],
   invoice_overdue: [t("Invoice overdue"), (alert) => `${ofTenant()(alert)}?tab=invoices`],
   port_action_required: [t("Port order needs action"), subjectIn("port-orders")],
+  customer_change_failed: [t("Bulk change failed"), ({ subject }) => `/customer-changes/${subject}`],
   task_failing: [t("Task failing"), () => "/tasks"],
   integration_failing: [t("Integration failing"), integration],
   deliveries_skipped: [

@@ -87,6 +87,21 @@ export function comingPriceText(price: Schemas["ComingPriceView"], title: string
   });
 }
 
+export function comingCallPriceText({ from, percent, partial }: Schemas["ComingCallPriceView"]): string {
+  const [date, size] = [formatDate(from), formatNumber(Math.abs(Number(percent)), 4)];
+  const change =
+    Number(percent) < 0
+      ? t("From {date}, call prices fall by {percent}%.", { date, percent: size })
+      : t("From {date}, call prices rise by {percent}%.", { date, percent: size });
+  return partial ? `${change} ${t("Some rates, such as your special prices, stay as they are.")}` : change;
+}
+
+/** `settings` are those that change, in words. */
+export function comingChangeText({ from, message }: Schemas["ComingChangeView"], settings: string[]): string {
+  const change = t("From {date}, your terms change. {settings}.", { date: dayOf(from), settings: settings.join(". ") });
+  return message ? `${change} ${message}` : change;
+}
+
 export function discountText({ percent, on = [], from, until }: Schemas["Discount"]): string {
   const fees = on.map((kind) => FEES[kind] ?? kind).join(", ");
   return [

@@ -8,6 +8,7 @@ import { orDash } from "../display";
 import { NO_VALUE } from "../format";
 import { useNavigate } from "../hooks";
 import { PageLink } from "../links";
+import { SelectBox, type Selection } from "./selection";
 
 export interface Column<Row> {
   /** Empty for a column of buttons. */
@@ -31,6 +32,8 @@ export interface RowsProps<Row> {
   onRowClick?: (row: Row) => void;
   /** On a phone, takes the place of all columns but the buttons. A list with it also folds its filters away there. */
   summary?: (row: Row) => ReactNode;
+  /** Starts each row with a checkbox. */
+  selection?: Selection<Row>;
 }
 
 /** As in table.css. */
@@ -41,12 +44,13 @@ interface Sorting {
   onSort?: (sort: string) => void;
 }
 
-function Header<Row>({ column, sort, onSort }: { column: Column<Row> } & Sorting) {
+function Header<Row>({ column, sort, onSort, box }: { column: Column<Row>; box?: ReactNode } & Sorting) {
   const { header, sort: field, align, secondary } = column;
   const order = field && sort === field ? "ascending" : sort === `-${field}` ? "descending" : undefined;
   const Icon = order ? { ascending: ArrowUp, descending: ArrowDown }[order] : ChevronsUpDown;
   return (
     <Table.Th aria-sort={order} data-align={align} data-secondary={secondary || undefined}>
+      {box}
       {field && onSort ? (
         <UnstyledButton className="sort-button" onClick={() => onSort(order === "ascending" ? `-${field}` : field)}>
           {header}
@@ -64,11 +68,13 @@ function BodyRow<Row>({
   columns,
   href,
   open,
+  box,
 }: {
   row: Row;
   columns: Column<Row>[];
   href?: string;
   open?: () => void;
+  box?: ReactNode;
 }) {
   const navigate = useNavigate();
   const onClick = ({ target, currentTarget }: MouseEvent) => {
@@ -106,7 +112,10 @@ function BodyRow<Row>({
             data-align={header ? align : "right"}
             data-secondary={secondary || undefined}
           >
-            <div data-empty={content === NO_VALUE || undefined}>{index === 0 ? opener(content) : content}</div>
+            <div data-empty={content === NO_VALUE || undefined}>
+              {index === 0 && box}
+              {index === 0 ? opener(content) : content}
+            </div>
           </Table.Td>
         );
       })}
@@ -116,7 +125,7 @@ function BodyRow<Row>({
 
 /** The table itself. On a phone each row becomes a block of labelled values. */
 export function Rows<Row>({ rows, sort, onSort, ...props }: RowsProps<Row> & Sorting & { rows: Row[] }) {
-  const { label, rowKey, rowHref, onRowClick } = props;
+  const { label, rowKey, rowHref, onRowClick, selection } = props;
   const summary = useMediaQuery(PHONE, false, { getInitialValueInEffect: false }) ? props.summary : undefined;
   const all = props.columns.filter((column) => column !== false);
   const columns = summary ? [{ header: label, cell: summary }, ...all.filter(({ header }) => !header)] : all;
@@ -125,13 +134,16 @@ export function Rows<Row>({ rows, sort, onSort, ...props }: RowsProps<Row> & Sor
     const href = rowHref?.(row);
     return href && canOpen(href) ? href : undefined;
   };
+  const boxFor = (own: Row[], name: string) =>
+    selection && <SelectBox {...selection} label={name} own={own.map((row) => String(rowKey(row)))} />;
+  const pageBox = boxFor(rows, t("Select this page"));
   return (
     <div className="table-scroll" tabIndex={0} role="group" aria-label={t("{label} table", { label })}>
       <Table className="data-table" aria-label={label} data-summary={summary && true}>
         <Table.Thead>
           <Table.Tr>
             {columns.map((column, index) => (
-              <Header key={index} column={column} sort={sort} onSort={onSort} />
+              <Header key={index} column={column} sort={sort} onSort={onSort} box={index === 0 && pageBox} />
             ))}
           </Table.Tr>
         </Table.Thead>
@@ -142,6 +154,7 @@ export function Rows<Row>({ rows, sort, onSort, ...props }: RowsProps<Row> & Sor
               row={row}
               columns={columns}
               href={hrefOf(row)}
+              box={selection && boxFor([row], t("Select {name}", { name: selection.labelOf(row) }))}
               open={onRowClick && (() => onRowClick(row))}
             />
           ))}
