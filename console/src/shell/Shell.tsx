@@ -25,6 +25,7 @@ const PasswordPrompt = lazy(() => import("../auth/PasswordPrompt"));
 const ScreenPops = lazy(() => import("../crm/calling/ScreenPops"));
 const Workplace = lazy(() => import("../desk/workplace/Workplace"));
 const ViewBanner = lazy(() => import("../system/access/ViewBanner"));
+const Banners = lazy(() => import("../announcements/Banners"));
 const FreezeBanner = lazy(() => import("../customers/standing/FreezeBanner"));
 /** A tenant's home page and billing page, which show the freeze themselves. */
 const SHOWS_FREEZE = /^\/t\/[^/]+(\/billing)?$/;
@@ -77,6 +78,9 @@ function Layout() {
       </AppShell.Navbar>
       <AppShell.Main id="content" className="shell-main" tabIndex={-1}>
         <Suspense>{session.viewed && <ViewBanner />}</Suspense>
+        <Suspense>
+          <Banners />
+        </Suspense>
         <Suspense>{needsBanner && tenant && <FreezeBanner tenant={tenant} />}</Suspense>
         <Suspense>
           {session.phone && session.tenant && <Workplace tenant={session.tenant} extension={session.phone.extension} />}
