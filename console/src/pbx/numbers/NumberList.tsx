@@ -1,7 +1,7 @@
 import { Alert, Button, List } from "@mantine/core";
 import { Hash, Plus, ShoppingBag } from "lucide-react";
-import { useState } from "react";
-import { type Schemas, api, useGet, useMayAdminister, useSession, useTenant } from "../../api";
+import { Suspense, lazy, useState } from "react";
+import { type Schemas, api, useGet, useMay, useMayAdminister, useSession, useTenant } from "../../api";
 import { useReferenceWarnings } from "../../emergency/queries";
 import { RegistrationBadge, useLocationOfDid } from "../../emergency/registration";
 import { t } from "../../i18n";
@@ -23,6 +23,8 @@ import { digitsError } from "../names";
 import { isDid } from "../routing/destination";
 import { NUMBER, refuseUsedNumber } from "../routing/numbers";
 import { BoundDestination, DestinationLink } from "./fields";
+
+const BlockDialog = lazy(() => import("./BlockDialog"));
 
 /** A number in national form is a DID. Unseparated digits without a leading zero stay an internal number. */
 function toKey(typed = "", rules?: Schemas["DialRules"] | null): string {
@@ -85,6 +87,19 @@ function Warnings() {
   );
 }
 
+function BlockButton() {
+  const [isOpen, setOpen] = useState(false);
+  if (!useMay()("POST /v1/tenants/{tenant}/number-blocks")) return null;
+  return (
+    <>
+      <Button variant="default" onClick={() => setOpen(true)}>
+        {t("Assign a block")}
+      </Button>
+      <Suspense>{isOpen && <BlockDialog onClose={() => setOpen(false)} />}</Suspense>
+    </>
+  );
+}
+
 function OrderButtons({ tenant }: { tenant: string }) {
   return (
     <>
@@ -121,6 +136,7 @@ export default function NumberList() {
   );
   const add = mayEdit && (
     <>
+      <BlockButton />
       <Button variant={canBuy ? "default" : "filled"} leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
         {t("Add number")}
       </Button>
