@@ -17,7 +17,7 @@ export const routes: PageRoute[] = [
     path: "/reports",
     needs: "GET /v1/reports/traffic",
     load: reports,
-    nav: { group: "overview", label: t("Reports"), icon: ChartColumn, order: 20 },
+    nav: { group: "overview", hub: "reports", label: t("Traffic"), icon: ChartColumn, order: 20 },
   },
   {
     path: "/alerts",

@@ -5,8 +5,8 @@ import { t } from "../i18n";
 import type { NavEntry } from "./registry";
 
 export const HUBS = {
-  calls: { group: "calls", label: t("Calls"), icon: PhoneCall },
-  reports: { group: "calls", label: t("Reports"), icon: ChartColumn },
+  calls: { label: t("Calls"), icon: PhoneCall },
+  reports: { label: t("Reports"), icon: ChartColumn },
 } as const;
 
 /** Replaces the pages of each hub by one entry, which opens the first of them. */
@@ -14,6 +14,6 @@ export function foldHubs(entries: NavEntry[]): NavEntry[] {
   return entries.flatMap((entry) => {
     if (!entry.hub) return entry;
     const tabs = entries.filter(({ hub }) => hub === entry.hub);
-    return entry === tabs[0] ? { ...HUBS[entry.hub], href: entry.href, tabs } : [];
+    return entry === tabs[0] ? { ...HUBS[entry.hub], group: entry.group, href: entry.href, tabs } : [];
   });
 }

@@ -26,7 +26,7 @@ const DAILY: Record<Session["role"], string[]> = {
 
 /** The provider's pages of an operator's daily work. Only a demo has the last. */
 const PROVIDER_DAILY = [
-  ...["/", "/reports", "/alerts", "/customers", "/invoices", "/orders", "/shipments", "/port-orders", "/trunks"],
+  ...["/", "/alerts", "/customers", "/invoices", "/orders", "/shipments", "/port-orders", "/trunks"],
   ...["/rate-decks", "/registrations", "/cluster", "/changes", "/demo"],
 ];
 

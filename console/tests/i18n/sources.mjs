@@ -8,6 +8,7 @@ export const SOURCES = fileURLToPath(new URL("../../src/", import.meta.url));
 
 /** The files that may hold literal English, by the start of their path: only the provider's own staff see them. */
 export const STAFF_ONLY = `
+  announcements/Announcement announcements/routes revenue/BelowCost
   hep/ migration/ object-stores/ push/ reference/ shares/
   carriers/AreaCodes carriers/ExchangeRates carriers/bill/ carriers/trunks/
   commerce/SetupSteps commerce/Shipments commerce/Tasks commerce/signup/ commerce/accounting/BankAccounts

@@ -7,6 +7,7 @@ export const PROVIDER_GROUPS: PageGroup[] = [
     title: "Win and move in customers",
     pages: {
       "/customers": "Your customers, with their plans, spending and balances.",
+      "/announcements": "Tell customers about maintenance, by a banner and by e-mail.",
       "/signup-pages": "A company picks a plan and a number, pays, and can call.",
       "/line-tests": "Find out how many calls a prospect's Internet connection carries.",
       "/migration": "Import a customer from another phone system.",
@@ -64,6 +65,10 @@ export const PROVIDER_GROUPS: PageGroup[] = [
     pages: {
       "/": "Traffic, revenue and alerts at a glance.",
       "/reports": "Traffic, revenue and margin over a period.",
+      "/reports/margins": "Each customer's fees and calls, less their cost.",
+      "/reports/recurring-revenue": "The monthly fees of all customers, and the churn.",
+      "/reports/lost-customers": "The customers that have left, with their fees.",
+      "/reports/below-cost": "The destinations for which customers pay less than every trunk costs.",
       "/alerts": "The faults that need attention.",
       "/live-calls": "The calls that are ringing or connected right now.",
       "/cdrs": "Each destination that a call tried, with its cost and why it ended.",
