@@ -129,6 +129,11 @@ export const TASKS = {
   plans: ["guide/billing#plans", "/plans"],
   resale: ["guide/billing#resellers", "/prices", "prices"],
   collect: ["guide/console/commerce#collect-by-direct-debit", "/bank-transfers?tab=debits"],
+  effect: ["guide/effect-of-a-change"],
+  changeCustomers: ["guide/many-customers#changing-customers", "/customers"],
+  raisePrices: ["guide/console/carriers#change-all-call-prices", "/rate-decks"],
+  numberBlock: ["guide/numbers#assign-a-block"],
+  recurringRevenue: ["guide/console/dashboard#revenue-and-margins", "/reports/recurring-revenue"],
   margin: ["guide/reports#revenue-cost-and-margin", "/reports"],
   brand: ["guide/billing#branding", "/brand", "brand"],
 } satisfies Record<string, Places>;
@@ -136,6 +141,8 @@ export const TASKS = {
 /** The tasks that only the provider's own staff find. They read English. */
 export const STAFF_TASKS = {
   addTrunk: ["guide/console/carriers#add-a-trunk", "/trunks/new"],
+  belowCost: ["guide/effect-of-a-change#what-is-sold-below-cost", "/reports/below-cost"],
+  announce: ["guide/many-customers#announcing-maintenance", "/announcements"],
   carrierBill: ["guide/carrier-bills", "/trunks"],
   checkTrunk: ["guide/trunk-test", "/trunks"],
   lcr: ["guide/trunks#carrier-failover", "/trunks"],

@@ -249,6 +249,16 @@ export const vocabulary: Vocabulary<TaskId> = {
       Verkaufspreise, Wiederverkäufer`,
     collect: `Eine Lastschriftdatei erstellen
       Lastschriften einziehen, Mandate, Rücklastschrift`,
+    effect: `Die Wirkung einer Änderung sehen
+      Auswirkung, Probelauf, vor dem Speichern`,
+    changeCustomers: `Viele Kunden auf einmal ändern
+      Sammeländerung, Massenänderung, Kunden umstellen`,
+    raisePrices: `Alle Gesprächspreise erhöhen
+      Preiserhöhung, Preisanpassung, Prozent`,
+    numberBlock: `Einen Rufnummernblock zuweisen
+      Nummernblock, Rufnummernbereich`,
+    recurringRevenue: `Wiederkehrenden Umsatz und Abwanderung sehen
+      MRR, Churn, verlorene Kunden`,
     margin: `Umsatz und Marge sehen
       Gewinn, Verlust, Ertrag`,
     brand: `Die eigene Marke verwenden

@@ -329,6 +329,16 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       resale, resell, wholesale, markup`,
     collect: `Make a collection file
       collect direct debits, SEPA file, mandates, pain.008, returned debit`,
+    effect: `See the effect of a change
+      impact, dry run, what if, replay calls, before saving`,
+    changeCustomers: `Change many customers at once
+      bulk change, mass update, move customers to another plan, several customers`,
+    raisePrices: `Raise all call prices
+      price increase, price rise, percent, indexation`,
+    numberBlock: `Assign a block of numbers
+      DID block, DID range, number range, consecutive numbers`,
+    recurringRevenue: `See recurring revenue and churn
+      MRR, lost customers, attrition, monthly revenue`,
     margin: `See revenue and margin
       profit, loss, earnings, carrier cost, selling`,
     brand: `Use your own brand
@@ -337,6 +347,10 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     addTrunk: `Add a SIP trunk
       trunk, connect carrier, gateway, VoIP provider, trunk registration, IP authentication, SIP provider, SIP line,
       connect to PSTN, trunk channels, limit trunk, calls per second, trunk credentials`,
+    belowCost: `Find what is sold below cost
+      loss-making routes, negative margin, losing money, unprofitable destinations`,
+    announce: `Announce maintenance
+      announcement, banner, maintenance window, planned outage, notify all customers`,
     carrierBill: `Check a carrier's bill
       carrier invoice, dispute, compare CDRs, overcharged`,
     checkTrunk: `Check or test a trunk

@@ -245,6 +245,16 @@ export const vocabulary: Vocabulary<TaskId> = {
       precios de reventa, distribuidor`,
     collect: `Crear una remesa
       adeudos directos, mandatos, recibo devuelto`,
+    effect: `Ver el efecto de un cambio
+      impacto, antes de guardar`,
+    changeCustomers: `Cambiar muchos clientes a la vez
+      cambio masivo, cambio en bloque`,
+    raisePrices: `Subir todos los precios de las llamadas
+      subida de precios, porcentaje`,
+    numberBlock: `Asignar un bloque de números
+      rango de números, números consecutivos`,
+    recurringRevenue: `Ver los ingresos recurrentes y las bajas
+      MRR, churn, clientes perdidos`,
     margin: `Ver los ingresos y el margen
       beneficio, pérdida, ganancia`,
     brand: `Usar su propia marca

@@ -246,6 +246,16 @@ export const vocabulary: Vocabulary<TaskId> = {
       prix de revente`,
     collect: `Créer un fichier de prélèvements
       mandats, rejet de prélèvement`,
+    effect: `Voir l’effet d’une modification
+      impact, avant d’enregistrer`,
+    changeCustomers: `Modifier plusieurs clients à la fois
+      modification groupée, modification en masse`,
+    raisePrices: `Augmenter tous les prix des appels
+      hausse des prix, indexation, pourcentage`,
+    numberBlock: `Attribuer un bloc de numéros
+      tranche SDA, plage de numéros`,
+    recurringRevenue: `Voir le revenu récurrent et l’attrition
+      MRR, churn, clients perdus`,
     margin: `Voir le chiffre d’affaires et la marge
       bénéfice, perte, revenus`,
     brand: `Utiliser votre propre marque
