@@ -2,10 +2,10 @@
 
 import { t } from "../../i18n";
 import type { Names } from "../../kit/names";
+import { holidayLabel } from "../../pbx/calendar/calendar";
 import { fieldsOf, kindOf, shownValuesOf } from "./catalogue";
 import { describeDuration } from "./duration";
 import { type Flow, isSame, orderedSteps, own, type Step } from "./flow";
-import { describeHoliday } from "./hours";
 import { type Field, isEmpty, list, pairs, text, type Value } from "./kind";
 import { outcomesOf } from "./outcomes";
 import { describeSpeech } from "./speech";
@@ -30,7 +30,7 @@ export function describeValue(field: Field, given: Value): string | undefined {
   if (field.type === "duration") return describeDuration(text(value));
   if (field.type === "choice") return own(field.options, text(value));
   if (field.type === "speech") return describeSpeech(text(value));
-  if (field.type === "holidays") return list(value).map(describeHoliday).join("; ");
+  if (field.type === "holidays") return list(value).map(holidayLabel).join("; ");
   if (field.type === "parameters" || field.type === "callerGroups")
     return Object.entries(pairs(value))
       .map((pair) => pair.join(": "))

@@ -1,12 +1,12 @@
 // Finds what is wrong with a flow while it is edited. The server has the last word: see refusal.ts.
 
 import { t } from "../../i18n";
+import { hoursError } from "../../pbx/calendar/calendar";
 import { durationMs } from "../../kit";
 import { patternsError } from "../../pbx/callers/patterns";
 import { fieldsOf, kindOf, valuesOf, variablesOf } from "./catalogue";
 import { describeDuration } from "./duration";
 import { type Flow, orderedSteps, own, reachable, type Step, STEPS_MAX } from "./flow";
-import { hoursError } from "./hours";
 import { type Field, isEmpty, list, pairs, splitList, text, type Value } from "./kind";
 import { outcomesOf } from "./outcomes";
 import { parseSpeech } from "./speech";
@@ -51,7 +51,7 @@ function fieldError(field: Field, value: Value, variables: string[]): string | u
     case "callerGroups":
       return Object.values(pairs(value)).map(splitList).map(patternsError).find(Boolean);
     case "hours":
-      return list(value).map(hoursError).find(Boolean);
+      return hoursError(list(value));
     case "variables":
       return unsetVariable(list(value), variables);
     case "sentence": {

@@ -4,7 +4,7 @@ import { useState } from "react";
 import { language, t, verbatim } from "../../i18n";
 import type { InputProps } from "./DurationInput";
 
-const DAYS: readonly string[] = verbatim(["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"]);
+export const DAYS: readonly string[] = verbatim(["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"]);
 
 /** 1 January 2024 was a Monday. */
 const dayLabel = (day: string) =>
@@ -17,7 +17,7 @@ interface Period {
 }
 
 /** The days of "Mon" or "Fri-Mon". A range may wrap around the end of the week. */
-function parseDays(text: string): string[] {
+export function parseDays(text: string): string[] {
   const indexOf = (name: string) => DAYS.findIndex((day) => day.toLowerCase() === name.toLowerCase());
   const [first = 0, last = first] = text.split("-").map(indexOf);
   return [...DAYS, ...DAYS].slice(first, first + ((last - first + 7) % 7) + 1);
@@ -48,18 +48,38 @@ export function describeHours(entries: string[]): string {
     .replaceAll("-", "–");
 }
 
-/** One entry for each run of consecutive days. */
-function toEntries({ days, from, to }: Period): string[] {
+/** Each run of consecutive days, such as "Mon-Wed" and "Fri". */
+export function dayRanges(days: string[]): string[] {
   const runs = DAYS.map((day) => (days.includes(day) ? day : "|"))
     .join(" ")
     .split("|");
-  return runs
-    .map((run) => run.trim().replace(/ (.* )?/, "-"))
-    .filter(Boolean)
-    .map((run) => `${run} ${from}-${to === "00:00" ? "24:00" : to}`);
+  return runs.map((run) => run.trim().replace(/ (.* )?/, "-")).filter(Boolean);
 }
 
-function PeriodRow({ period, onChange }: { period: Period; onChange: (period?: Period) => void }) {
+const toEntries = ({ days, from, to }: Period): string[] =>
+  dayRanges(days).map((range) => `${range} ${from}-${to === "00:00" ? "24:00" : to}`);
+
+export function DayChips({ value, onChange }: { value: string[]; onChange: (days: string[]) => void }) {
+  return (
+    <Chip.Group multiple value={value} onChange={onChange}>
+      <Group gap={4}>
+        {DAYS.map((day) => (
+          <Chip key={day} value={day} size="xs" radius="sm" icon={null} className="day-chip">
+            {dayLabel(day)}
+          </Chip>
+        ))}
+      </Group>
+    </Chip.Group>
+  );
+}
+
+interface RowProps {
+  period: Period;
+  isOpening: boolean;
+  onChange: (period?: Period) => void;
+}
+
+function PeriodRow({ period, isOpening, onChange }: RowProps) {
   const time = (key: "from" | "to", label: string) => (
     <TextInput
       type="time"
@@ -71,19 +91,11 @@ function PeriodRow({ period, onChange }: { period: Period; onChange: (period?: P
   return (
     <Paper withBorder p="xs">
       <Group gap="xs" justify="space-between">
-        <Chip.Group multiple value={period.days} onChange={(days) => onChange({ ...period, days })}>
-          <Group gap={4}>
-            {DAYS.map((day) => (
-              <Chip key={day} value={day} size="xs" radius="sm" icon={null} className="day-chip">
-                {dayLabel(day)}
-              </Chip>
-            ))}
-          </Group>
-        </Chip.Group>
-        <Group gap={6} wrap="nowrap">
-          {time("from", t("Opens at"))}
+        <DayChips value={period.days} onChange={(days) => onChange({ ...period, days })} />
+        <Group gap={6}>
+          {time("from", isOpening ? t("Opens at") : t("From|time"))}
           <Text size="sm">{t("to")}</Text>
-          {time("to", t("Closes at"))}
+          {time("to", isOpening ? t("Closes at") : t("Until"))}
           <ActionIcon variant="subtle" color="gray" aria-label={t("Remove these hours")} onClick={() => onChange()}>
             <Trash2 size={16} />
           </ActionIcon>
@@ -94,7 +106,8 @@ function PeriodRow({ period, onChange }: { period: Period; onChange: (period?: P
 }
 
 /** Edits weekly hours, such as `["Mon-Fri 09:00-17:30"]`. */
-export function HoursInput({ value, onChange, label, description, error, required }: InputProps<string[]>) {
+export function HoursInput(props: InputProps<string[]> & { isOpening?: boolean }) {
+  const { value, onChange, label, description, error, required, isOpening = true } = props;
   // The entries cannot express a period without days, or two periods with equal times, which occur while editing.
   const [edited, setEdited] = useState<Period[]>([]);
   const isCurrent = edited.flatMap(toEntries).join() === (value ?? []).join();
@@ -112,6 +125,7 @@ export function HoursInput({ value, onChange, label, description, error, require
           <PeriodRow
             key={index}
             period={period}
+            isOpening={isOpening}
             onChange={(next) => change(next ? periods.with(index, next) : periods.toSpliced(index, 1))}
           />
         ))}

@@ -21,7 +21,7 @@ export default function HoursList() {
       <FlowTable
         type={HOURS}
         columns={[
-          { header: t("Opening hours"), cell: (row) => describeHours(readHours(row).periods) },
+          { header: t("Opening hours"), cell: (row) => describeHours(readHours(row).schedule.open ?? []) },
           { header: t("When open"), secondary: true, cell: (row) => branchLabel(readHours(row).open, names) },
           { header: t("When closed"), secondary: true, cell: (row) => branchLabel(readHours(row).closed, names) },
         ]}

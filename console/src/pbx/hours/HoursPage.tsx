@@ -1,50 +1,46 @@
-import { Text } from "@mantine/core";
-import { useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { HoursField, Section } from "../../kit";
+import { Section } from "../../kit";
+import { CalendarField } from "../calendar/CalendarField";
 import { branchError } from "../routing/branch";
 import { BranchFields } from "../routing/BranchFields";
 import { FlowPage, type FlowProps } from "../routing/flowViews";
 import { RoutedForm, useRoutedForm } from "../routing/RoutedPage";
-import { Holidays, type PendingHoliday, withPending } from "./Holidays";
 import { HOURS, type Hours, OUTCOMES, periodsError, readHours, takesNightMode, writeHours } from "./hours";
-import { HolidayListsField, NightModeField } from "./SharedFields";
+import { NightModeField } from "./SharedFields";
 
 function HoursForm(saved: FlowProps) {
-  const zone = useGet("/v1/tenants/{tenant}", { path: { tenant: useTenant() }, live: false }).data?.timezone;
   const flow = saved.flow.name;
   const before = readHours(saved);
-  const form = useRoutedForm<Hours & { pending?: PendingHoliday }>(HOURS, {
+  const form = useRoutedForm<Hours>(HOURS, {
     initial: flow
       ? before
       : { ...before, open: { action: "extension" }, closed: { action: "play", greeting: "not-available" } },
     validate: (hours) => ({
-      periods: periodsError(hours.periods),
+      "schedule.open": periodsError(hours.schedule.open),
       "night.target": Boolean(hours.nightMode) && branchError(hours.night, before.night),
       ...Object.fromEntries(
         OUTCOMES.map((outcome) => [`${outcome}.target`, branchError(hours[outcome], before[outcome])]),
       ),
     }),
-    toBody: (hours) => writeHours(saved, { ...hours, holidays: withPending(hours.holidays, hours.pending) }),
+    toBody: (hours) => writeHours(saved, hours),
   });
   return (
     <RoutedForm type={HOURS} form={form}>
-      <Section
-        title={t("Open|state")}
-        description={zone && t("Times are in the time zone {zone}.", { zone: zone.replaceAll("_", " ") })}
-      >
-        <HoursField name="periods" label={t("Opening hours")} />
+      <Section>
+        <CalendarField
+          name="schedule"
+          kind="opening"
+          label={t("Opening hours")}
+          onHolidays={t("The opening hours do not apply on these days.")}
+        />
+      </Section>
+      <Section title={t("Open|state")}>
         <BranchFields name="open" label={t("During opening hours")} saved={before.open} flow={flow} offersIntro />
       </Section>
       <Section title={t("Closed")}>
         <BranchFields name="closed" label={t("Outside opening hours")} saved={before.closed} flow={flow} />
       </Section>
-      <Section title={t("Holidays")} description={t("The opening hours do not apply on these days.")}>
-        <Text size="sm" c="dimmed">
-          {t("Holiday lists hold public holidays, and schedules share them. A single holiday applies only here.")}
-        </Text>
-        <HolidayListsField name="lists" />
-        <Holidays />
+      <Section title={t("Holidays")}>
         <BranchFields
           name="holiday"
           label={t("On holidays")}

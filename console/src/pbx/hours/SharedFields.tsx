@@ -1,9 +1,8 @@
-// The fields with which a schedule chooses its holiday lists and its night mode, or adds one.
+// The field with which a schedule chooses its night mode, or adds one.
 
 import { useState } from "react";
 import { t } from "../../i18n";
-import { MultiSelectField, SelectField, useField } from "../../kit";
-import { HolidayListDialog, useHolidayLists } from "./HolidayListDialog";
+import { SelectField, useField } from "../../kit";
 import { labelOf, useNightModes } from "./nightMode";
 import { NightModeDialog } from "./NightModeDialog";
 import { NightModeSwitch } from "./NightModeSwitch";
@@ -13,20 +12,6 @@ const toOption = (one: { name?: string; display_name?: string | null }) => ({
   value: one.name ?? "",
   label: labelOf(one),
 });
-
-export function HolidayListsField({ name }: { name: string }) {
-  const label = t("Holiday lists");
-  const { value = [], onChange } = useField<string[]>(name, { label });
-  const options = (useHolidayLists().data ?? []).map(toOption);
-  const [isAdding, setAdding] = useState(false);
-  return (
-    <>
-      {options.length > 0 && <MultiSelectField {...{ name, label, options }} />}
-      <AddShared onClick={() => setAdding(true)}>{t("New holiday list")}</AddShared>
-      {isAdding && <HolidayListDialog onSaved={(key) => onChange([...value, key])} onClose={() => setAdding(false)} />}
-    </>
-  );
-}
 
 /** `saved` is the night mode that the stored schedule has. */
 export function NightModeField({ name, saved }: { name: string; saved?: string }) {

@@ -1,7 +1,8 @@
 // Business hours are a call flow whose first step is `schedule`, or `night_mode` with a schedule as its `inactive` step.
 // The form also edits a schedule further on in a flow, which has no night mode.
 
-import { locale, t } from "../../i18n";
+import { t } from "../../i18n";
+import { type Calendar, hoursError } from "../calendar/calendar";
 import { type Branch, isChanged, readBranch, withFirstStep, withStep, writeBranch } from "../routing/branch";
 import { type Flow, dayStart, firstStep, isHours } from "../routing/destination";
 import type { FlowProps, FlowType } from "../routing/flowViews";
@@ -25,9 +26,7 @@ export const HOURS: FlowType = {
 export const OUTCOMES = ["open", "closed", "holiday"] as const;
 
 export interface Hours extends Record<(typeof OUTCOMES)[number], Branch> {
-  periods: string[];
-  holidays: string[];
-  lists: string[];
+  schedule: Calendar;
   nightMode?: string;
   /** Where calls go while the night mode is on. `none` is the branch `closed`. */
   night: Branch;
@@ -48,7 +47,7 @@ export function readHours(saved: FlowProps): Hours {
   const branch = (outcome: string) => readBranch(flow, outcome, numbers, at);
   const nightMode = takesNightMode(saved) ? firstStep(flow)?.night_mode?.name : undefined;
   return {
-    ...{ periods: open, holidays, lists: holiday_lists },
+    schedule: { open, holidays, holiday_lists },
     ...{ open: branch("open"), closed: branch("closed"), holiday: branch("holiday") },
     ...{ nightMode, night: readNight(saved) },
   };
@@ -77,8 +76,7 @@ function withoutNightMode(flow: Flow): Flow {
 
 export function writeHours(saved: FlowProps, hours: Hours): Flow {
   const [before, at] = [readHours(saved), scheduleStep(saved)];
-  const schedule = { open: hours.periods, holidays: hours.holidays, holiday_lists: hours.lists };
-  let flow = withStep(saved.flow, at, { schedule });
+  let flow = withStep(saved.flow, at, { schedule: hours.schedule });
   const hasOwnBranch = hours.nightMode !== undefined && hours.night.action !== "none";
   if (before.nightMode && !hasOwnBranch) flow = writeBranch(flow, ["active"], { action: "none" });
   if (hours.nightMode) flow = withNightMode(flow, hours.nightMode);
@@ -93,21 +91,5 @@ export function writeHours(saved: FlowProps, hours: Hours): Flow {
     : flow;
 }
 
-export function periodsError(periods: string[]): string | false {
-  const isInvalid = (period: string) => !/ (\d\d:\d\d)-(?!\1)\d\d:\d\d$/.test(period);
-  if (periods.length === 0) return t("Open on at least one day.");
-  return periods.some(isInvalid) && t("Each row needs an opening time and a different closing time.");
-}
-
-/** A holiday is a date, or a month and day for every year. */
-export function holidayLabel(holiday: string): string {
-  const isYearly = holiday.length === "12-25".length;
-  // 2024 is a leap year, so it has every day.
-  const date = new Date(`${isYearly ? "2024-" : ""}${holiday}T12:00`);
-  const text = date.toLocaleDateString(locale, {
-    day: "numeric",
-    month: "long",
-    year: isYearly ? undefined : "numeric",
-  });
-  return isYearly ? t("{text}, every year", { text }) : text;
-}
+export const periodsError = (periods: string[] = []): string | undefined =>
+  periods.length === 0 ? t("Open on at least one day.") : hoursError(periods);
