@@ -28,7 +28,7 @@ export function Party({ number, name }: { number: string; name?: string }) {
 export function useTargetName(tenant?: string) {
   const nameOf = useCalleeNames(tenant);
   return (target: string): string | undefined => {
-    const [, kind, key = ""] = /^(?:(flow|ring_group|queue|room):)?(.*[a-z].*)$/i.exec(target) ?? [];
+    const [, kind, key = ""] = /^(?:(flow|ring_group|rota|queue|room):)?(.*[a-z].*)$/i.exec(target) ?? [];
     const name = nameOf(key, kind);
     return name === key ? undefined : name;
   };

@@ -19,6 +19,7 @@ const KINDS: Record<string, string> = {
   mailbox: t("Shared mailbox"),
   ring_group: t("Ring group"),
   room: t("Conference"),
+  rota: t("On-call rota"),
   tenant: t("Account"),
 };
 

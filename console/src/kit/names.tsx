@@ -14,6 +14,7 @@ const LISTS = {
   queue: "/v1/tenants/{tenant}/queues",
   ring_group: "/v1/tenants/{tenant}/ring-groups",
   room: "/v1/tenants/{tenant}/rooms",
+  rota: "/v1/tenants/{tenant}/rotas",
 } as const;
 
 /** The `tenant` of the provider's own calls, which are those of trunk tests. */
@@ -84,6 +85,7 @@ export function useNames(): Names {
     queue: useList("queue"),
     ring_group: useList("ring_group"),
     room: useList("room"),
+    rota: useList("rota"),
   };
   return (kind, key) => labelOf(find(lists[kind], key) ?? { name: key });
 }
@@ -96,13 +98,14 @@ export async function fetchNames(tenant: string): Promise<Names> {
   return (kind, key) => labelOf(find(lists[kinds.findIndex((one) => one === kind)], key) ?? { name: key });
 }
 
-/** A call record names a call flow, ring group, queue or conference by its key, and does not say which it is. */
+/** A call record names a call flow, ring group, rota, queue or conference by its key, and does not say which. */
 export function useCalleeNames(tenant?: string): (name: string, kind?: string) => string {
   const lists: Record<string, ListPage<Named> | undefined> = {
     flow: useList("flow", tenant),
     ring_group: useList("ring_group", tenant),
     queue: useList("queue", tenant),
     room: useList("room", tenant),
+    rota: useList("rota", tenant),
   };
   return (name, kind) =>
     (kind ? [lists[kind]] : Object.values(lists)).map((list) => find(list, name)?.display_name).find(Boolean) ?? name;

@@ -23,6 +23,7 @@ function useOptions(tenant: string) {
   const read = { path: { tenant }, live: false };
   const flows = useAll("/v1/tenants/{tenant}/flows", read);
   const groups = useAll("/v1/tenants/{tenant}/ring-groups", read);
+  const rotas = useAll("/v1/tenants/{tenant}/rotas", read);
   const queues = useAll("/v1/tenants/{tenant}/queues", read);
   const rooms = useAll("/v1/tenants/{tenant}/rooms", read);
   const mailboxes = useAll("/v1/tenants/{tenant}/mailboxes", read);
@@ -34,6 +35,7 @@ function useOptions(tenant: string) {
   const routes = [
     ...(flows.data ?? []).map((flow) => named("flow", flow)),
     ...(groups.data ?? []).map((group) => named("ring_group", group)),
+    ...(rotas.data ?? []).map((rota) => named("rota", rota)),
     ...(queues.data ?? []).map((queue) => named("queue", queue)),
     ...(rooms.data ?? []).map((room) => named("room", room)),
   ];
@@ -48,10 +50,10 @@ function useOptions(tenant: string) {
       label: name ? t("Extension {number} – {name}", { number, name }) : t("Extension {number}", { number }),
     })),
   ];
-  return { data, ...dropdownOf([flows, groups, queues, rooms, mailboxes, extensions]) };
+  return { data, ...dropdownOf([flows, groups, rotas, queues, rooms, mailboxes, extensions]) };
 }
 
-/** Picks where a number's calls go: an extension, ring group, business hours, call flow, queue or conference. */
+/** Picks where a number's calls go: an extension, ring group, rota, business hours, call flow, queue or conference. */
 export function DestinationField({ tenant, value, onChange, ...input }: Props) {
   const [kind, key] = split(value);
   const choose = (next: string | null) => {

@@ -7,7 +7,12 @@ import { apiWord } from "../i18n/apiWords";
 import { formatMac } from "../kit";
 import { type Names, fetchNames } from "../kit/names";
 
-const NOUNS: Record<string, string> = { room: t("conference"), flow: t("call flow"), "ring group": t("ring group") };
+const NOUNS: Record<string, string> = {
+  room: t("conference"),
+  flow: t("call flow"),
+  "ring group": t("ring group"),
+  rota: t("rota"),
+};
 
 /** What a DID or location is for emergency calls, by the field that a refusal names. */
 function emergencyUse(field: string, names: Names): string | undefined {

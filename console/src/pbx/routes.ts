@@ -2,6 +2,7 @@ import {
   Asterisk,
   Ban,
   CalendarClock,
+  CalendarSync,
   Clock,
   Grid3x3,
   Hash,
@@ -40,8 +41,10 @@ const entry = (order: number, label: string, icon: LucideIcon, when = isAdminist
   nav: { group: "pbx" as const, order, label, icon, when, feature },
 });
 
+type Resource = "flows" | "key-profiles" | "queues" | "ring-groups" | "rooms" | "rotas";
+
 /** The pages that create and show a named resource. */
-const named = (path: string, resource: "flows" | "key-profiles" | "queues" | "ring-groups" | "rooms", load: Load) => [
+const named = (path: string, resource: Resource, load: Load) => [
   page(`${path}/${NEW}`, `PUT /v1/tenants/{tenant}/${resource}/{key}`, load),
   page(`${path}/:name`, `GET /v1/tenants/{tenant}/${resource}/{key}`, load),
 ];
@@ -65,6 +68,11 @@ export const routes: PageRoute[] = [
     ...entry(20, t("Ring groups"), UsersRound, isAdministrator, "dial"),
   },
   ...named("ring-groups", "ring-groups", () => import("./ring-groups/RingGroupPage")),
+  {
+    ...page("rotas", "GET /v1/tenants/{tenant}/rotas", () => import("./rotas/RotaList")),
+    ...entry(21, t("On-call rotas"), CalendarSync, isStaff, "dial"),
+  },
+  ...named("rotas", "rotas", () => import("./rotas/RotaPage")),
   {
     ...page("queues", "GET /v1/tenants/{tenant}/queues", () => import("./queues/QueueList")),
     ...entry(22, t("Queues"), Headset, isStaff, "queue"),

@@ -83,6 +83,9 @@ export function describe(
         ? t("Nobody answered in the ring group {name}", { name })
         : t("Rang the group {name}", { name }),
     ],
+    rota: [
+      result === "overflow" ? t("Nobody answered on the rota {name}", { name }) : t("Rang the rota {name}", { name }),
+    ],
     queue: [queueText(name, result)],
     callback: [t("Asked the queue {name} for a callback", { name })],
     conference: [t("Joined the conference {name}", { name }), "good"],

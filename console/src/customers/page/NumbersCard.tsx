@@ -10,6 +10,7 @@ const TARGETS: Record<string, string> = {
   flow: t("Call flow"),
   queue: t("Queue"),
   ring_group: t("Ring group"),
+  rota: t("On-call rota"),
   room: t("Conference"),
   mailbox: t("Mailbox"),
 };

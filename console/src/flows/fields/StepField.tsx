@@ -4,6 +4,7 @@ import { MultiSelect, NumberInput, Select, Switch, TagsInput, TextInput } from "
 import { t } from "../../i18n";
 import { DurationInput, HoursInput, MultiPicker, Picker } from "../../kit";
 import { PhoneInput, PhoneListInput } from "../../kit/form/PhoneField";
+import { HolidaysInput } from "../../pbx/calendar/HolidaysInput";
 import { GreetingField } from "../../pbx/greetings/GreetingField";
 import { SentenceField } from "../../speech/SentenceField";
 import { useEditor } from "../editor/useEditor";
@@ -11,7 +12,6 @@ import { variablesOf } from "../model/catalogue";
 import { describeValue } from "../model/changes";
 import { type Field, list, pairs, text, type Value } from "../model/kind";
 import { CallerGroupsField } from "./CallerGroupsField";
-import { HolidaysField } from "./HolidaysField";
 import { ParametersField } from "./ParametersField";
 import { SpeechField } from "./SpeechField";
 import { StreamTokenField } from "./StreamTokenField";
@@ -42,6 +42,7 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
     case "mailbox":
     case "queue":
     case "ringGroup":
+    case "rota":
     case "flow":
     case "nightMode":
     case "conference":
@@ -57,7 +58,7 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
     case "hours":
       return <HoursInput {...multiple} />;
     case "holidays":
-      return <HolidaysField {...multiple} />;
+      return <HolidaysInput {...multiple} />;
     case "sentence":
       return <SentenceField {...single} tenant={tenant} variables={variablesOf(flow)} />;
     case "speech":

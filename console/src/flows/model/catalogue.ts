@@ -69,6 +69,7 @@ const NAMED: Partial<Record<Field["type"], string>> = {
   queue: "queue",
   conference: "room",
   ringGroup: "ring_group",
+  rota: "rota",
   flow: "flow",
   nightMode: "night_mode",
   holidayLists: "holiday_list",

@@ -14,7 +14,7 @@ export type Values = Record<string, Value>;
 export type Control =
   | { type: "greeting" | "extension" | "extensions" | "mailbox" | "queue" | "conference" | "switch" | "time" }
   | { type: "hours" | "holidays" | "speech" | "sentence" | "variables" | "parameters" | "streamToken" }
-  | { type: "ringGroup" | "flow" }
+  | { type: "ringGroup" | "rota" | "flow" }
   | { type: "nightMode" | "holidayLists" | "callerGroups" }
   | { type: "text" | "tags"; isPhone?: boolean; pattern?: RegExp; hint?: string; placeholder?: string }
   | { type: "integer"; min: number; max: number }

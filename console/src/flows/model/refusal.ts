@@ -14,6 +14,7 @@ const RESOURCES: Record<string, { noun: string; types: Field["type"][] }> = {
   extension: { noun: t("extension"), types: ["extension", "extensions", "mailbox"] },
   queue: { noun: t("queue"), types: ["queue"] },
   "ring group": { noun: t("ring group"), types: ["ringGroup"] },
+  rota: { noun: t("rota"), types: ["rota"] },
   room: { noun: t("conference"), types: ["conference"] },
   "night mode": { noun: t("night mode"), types: ["nightMode"] },
   "holiday list": { noun: t("holiday list"), types: ["holidayLists"] },

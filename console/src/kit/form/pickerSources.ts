@@ -19,6 +19,7 @@ const LISTS = {
   number: "/v1/tenants/{tenant}/numbers",
   queue: "/v1/tenants/{tenant}/queues",
   ringGroup: "/v1/tenants/{tenant}/ring-groups",
+  rota: "/v1/tenants/{tenant}/rotas",
   flow: "/v1/tenants/{tenant}/flows",
   conference: "/v1/tenants/{tenant}/rooms",
   location: "/v1/tenants/{tenant}/locations",

@@ -40,6 +40,7 @@ export function toOverflow({ action, target = "" }: Branch, rules?: Schemas["Dia
     flow: { [kind]: name },
     queue: { queue: target },
     room: { room: target },
+    rota: { rota: target },
     voicemail: { mailbox: target },
     number: { number: toE164(target, rules) },
   };

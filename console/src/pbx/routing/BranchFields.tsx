@@ -13,6 +13,7 @@ import { type Action, type Branch, VOICEMAIL_GREETING, takesIntro } from "./bran
 const ACTIONS: { value: Action; label: string }[] = [
   { value: "extension", label: t("Ring an extension") },
   { value: "flow", label: t("Send to a ring group or call flow") },
+  { value: "rota", label: t("Ring the person on call") },
   { value: "queue", label: t("Send to a queue") },
   { value: "voicemail", label: t("Send to voicemail") },
   { value: "number", label: t("Forward to a phone number") },
@@ -27,12 +28,12 @@ interface GreetingProps {
   label: string;
   description?: string;
   required?: boolean;
+  isOwnOnly?: boolean;
 }
 
 /** A greeting field that is bound to the surrounding form. */
-export function BoundGreeting({ name, label, description, required }: GreetingProps) {
-  const { value, error, onChange } = useField<string>(name, { label, required });
-  return <GreetingField tenant={useTenant()} {...{ label, description, required, value, error, onChange }} />;
+export function BoundGreeting({ name, ...input }: GreetingProps) {
+  return <GreetingField tenant={useTenant()} {...input} {...useField<string>(name, input)} />;
 }
 
 function Intro({ name }: { name: string }) {
@@ -79,6 +80,8 @@ function Target({ name, action, flow }: { name: string; action?: Action; flow?: 
       return <PickerField name={name} kind="mailbox" label={t("Mailbox")} required />;
     case "queue":
       return <PickerField name={name} kind="queue" label={t("Queue")} required />;
+    case "rota":
+      return <PickerField name={name} kind="rota" label={t("On-call rota")} required />;
     case "room":
       return <PickerField name={name} kind="conference" label={t("Conference")} required />;
     case "number":

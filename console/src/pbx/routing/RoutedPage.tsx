@@ -27,6 +27,7 @@ const PATHS = {
   queue: "/v1/tenants/{tenant}/queues/{key}",
   ring_group: "/v1/tenants/{tenant}/ring-groups/{key}",
   room: "/v1/tenants/{tenant}/rooms/{key}",
+  rota: "/v1/tenants/{tenant}/rotas/{key}",
 } as const;
 
 /** A type of named resource that a number can route to. */

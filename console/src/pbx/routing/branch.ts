@@ -18,6 +18,7 @@ export type Action =
   | "flow"
   | "queue"
   | "room"
+  | "rota"
   | "voicemail"
   | "number"
   | "play"
@@ -25,7 +26,7 @@ export type Action =
 
 export interface Branch {
   action: Action;
-  /** The extension, queue, conference or number. For the action `flow`, it is `flow:NAME` or `ring_group:NAME`. */
+  /** The extension, queue, rota, room or number. For the action `flow`, it is `flow:NAME` or `ring_group:NAME`. */
   target?: string;
   greeting?: string;
   /** A greeting that plays before the action. */
@@ -50,6 +51,7 @@ function fromStep(step: Step, numbers: Schemas["Number"][]): Branch {
   if (Object.keys(then ?? {}).length > 0) return { action: "steps" };
   if (dial?.to?.length === 1) return { action: "extension", target: dial.to[0] };
   if (dial?.ring_group) return { action: "flow", target: `ring_group:${dial.ring_group}` };
+  if (dial?.rota) return { action: "rota", target: dial.rota };
   if (transfer) return fromTransfer(transfer, numbers);
   if (typeof queue === "string") return { action: "queue", target: queue };
   if (room) return { action: "room", target: room };
@@ -81,6 +83,7 @@ function toStep({ action, target = "", greeting }: Branch, before?: Step): Step 
     number: { transfer: { to: toNumber(target) } },
     queue: { queue: target },
     room: { room: target },
+    rota: { dial: { rota: target } },
     voicemail: { voicemail: { ...before?.voicemail, of: target, greeting: greeting ?? VOICEMAIL_GREETING } },
     play: { play: { prompt: greeting ?? "" } },
   };
@@ -151,6 +154,7 @@ export function branchLabel({ action, target }: Branch, names: Names): string {
     flow: names(kind, key),
     queue: t("Queue {target}", { target: names("queue", target ?? "") }),
     room: t("Conference {target}", { target: names("room", target ?? "") }),
+    rota: t("Rota {target}", { target: names("rota", target ?? "") }),
     voicemail: t("Voicemail of {target}", { target }),
     number: t("Forward to {target}", { target: formatPhone(target) }),
     play: t("Announcement"),

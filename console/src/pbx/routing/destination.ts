@@ -7,7 +7,7 @@ import { tenantPath } from "../../kit";
 export type Flow = Schemas["Callflow"];
 type Room = Schemas["Room"];
 export type Destination = Schemas["NumberTarget"];
-export type DestinationKind = "extension" | "flow" | "queue" | "ring_group" | "room" | "mailbox";
+export type DestinationKind = "extension" | "flow" | "queue" | "ring_group" | "rota" | "room" | "mailbox";
 
 export const firstStep = (flow: Flow) => flow.steps?.[flow.start ?? ""];
 /** A call flow that starts by ringing a list of extensions is shown as a ring group. */
@@ -27,7 +27,7 @@ export const isMenu = (flow: Flow) => Boolean(firstStep(flow)?.menu) && !firstSt
 function isPlain(flow: Flow): boolean {
   return Object.entries(flow.steps ?? {}).every(([name, step]) => {
     const { dial, transfer, queue, room, voicemail, play, hangup, then } = step;
-    const dials = dial?.to?.length === 1 || Boolean(dial?.ring_group);
+    const dials = dial?.to?.length === 1 || Boolean(dial?.ring_group || dial?.rota);
     const connects = dials || typeof queue === "string" || transfer || room || step.directory;
     const isOffered = connects || voicemail || hangup;
     if (name === flow.start || name === dayStart(flow) || play) return true;
@@ -53,6 +53,7 @@ const PAGES = {
   paging: { noun: t("Paging group"), page: "paging-groups" },
   mailbox: { noun: t("Mailbox"), page: "mailboxes" },
   ring_group: { noun: t("Ring group"), page: "ring-groups" },
+  rota: { noun: t("On-call rota"), page: "rotas" },
   hours: { noun: t("Business hours"), page: "hours" },
   menu: { noun: t("IVR menu"), page: "menus" },
   callers: { noun: t("Routing by caller"), page: "callers" },

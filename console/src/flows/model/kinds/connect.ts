@@ -17,7 +17,7 @@ const DIALABLE = {
 };
 const RING: Field = { key: "ring", label: t("Ring time"), type: "duration", min: "1s", max: "10m", fallback: "60s" };
 
-const ringsList = ({ ring_group }: Values) => !ring_group;
+const ringsList = ({ ring_group, rota }: Values) => !ring_group && !rota;
 
 export const dial: Kind = {
   key: "dial",
@@ -27,7 +27,14 @@ export const dial: Kind = {
   icon: PhoneCall,
   initial: { dial: { ring: "20s" } },
   fields: [
-    { key: "ring_group", label: t("Ring group"), help: t("Or choose extensions below."), type: "ringGroup" },
+    {
+      key: "ring_group",
+      label: t("Ring group"),
+      help: t("Or choose a rota or extensions below."),
+      type: "ringGroup",
+      when: ({ rota }) => !rota,
+    },
+    { key: "rota", label: t("On-call rota"), type: "rota", when: ({ ring_group }) => !ring_group },
     {
       key: "to",
       label: t("Extensions"),
@@ -56,20 +63,17 @@ export const dial: Kind = {
     { key: "ignore_forwarding", label: t("Ignore call forwarding"), type: "switch", when: ringsList },
   ],
   ...UNANSWERED,
-  summary: ({ to, ring_group }) => text(ring_group) || list(to).map(formatPhone).join(", "),
+  summary: ({ to, ring_group, rota }) => text(ring_group) || text(rota) || list(to).map(formatPhone).join(", "),
   read: ({ dial }) => {
     const isStaggered = typeof dial?.delay === "string";
     return { ...dial, strategy: dial?.in_turn ? "sequence" : isStaggered ? "staggered" : "together" };
   },
-  write: ({ strategy, delay, ...rest }) => ({
-    dial: rest.ring_group
-      ? { ring_group: text(rest.ring_group) }
-      : {
-          ...rest,
-          in_turn: strategy === "sequence" || undefined,
-          delay: strategy === "staggered" ? text(delay ?? "5s") : undefined,
-        },
-  }),
+  write: ({ strategy, delay, ring_group, rota, ...rest }) => {
+    if (ring_group) return { dial: { ring_group: text(ring_group) } };
+    if (rota) return { dial: { rota: text(rota) } };
+    const stagger = strategy === "staggered" ? text(delay ?? "5s") : undefined;
+    return { dial: { ...rest, in_turn: strategy === "sequence" || undefined, delay: stagger } };
+  },
 };
 
 export const queue: Kind = {

@@ -59,6 +59,14 @@ const KINDS: Kind[] = [
     parameter: "group",
   },
   {
+    noun: t("On-call rota"),
+    resource: "rota",
+    needs: "PUT /v1/tenants/{tenant}/rotas/{key}",
+    Page: lazy(() => import("../../rotas/RotaPage")),
+    keyIn: ({ dial }) => dial?.rota,
+    parameter: "rota",
+  },
+  {
     noun: t("Queue"),
     resource: "queue",
     needs: "PUT /v1/tenants/{tenant}/queues/{key}",

@@ -61,7 +61,7 @@ export const STOPS = {
   leaves_queue: () => t("The caller leaves the queue."),
   reaches_group: ({ group }, _, name) =>
     t("The call reaches the ring group {group}.", { group: name.of("ring_group", group) }),
-  reaches_rota: ({ rota }) => t("The call reaches the rota {rota}.", { rota }),
+  reaches_rota: ({ rota }, _, name) => t("The call reaches the rota {rota}.", { rota: name.of("rota", rota) }),
   rota_overflows: () => t("Nobody on the rota answers."),
   logged_out: (_, { members }, name) => t("Logged out: {members}.", { members: listOf(members).map(name).join(", ") }),
   overflows: () => t("No member answers."),
