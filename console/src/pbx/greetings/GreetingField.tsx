@@ -26,6 +26,8 @@ interface Props {
   disabled?: boolean;
   /** The field chooses what `hold-music` stands for, so it offers no other built-in prompt. */
   isTenantsMusic?: boolean;
+  /** The setting takes no built-in prompt. */
+  isOwnOnly?: boolean;
 }
 
 function PlayButton({ source }: { source?: () => Promise<string> }) {
@@ -69,7 +71,7 @@ function options(own: Option[], chosen?: string | null, isTenantsMusic = false) 
 }
 
 /** Picks a built-in prompt or an uploaded greeting, plays it, and uploads or records a new one. */
-export function GreetingField({ tenant, value, onChange, isTenantsMusic, ...input }: Props) {
+export function GreetingField({ tenant, value, onChange, isTenantsMusic, isOwnOnly, ...input }: Props) {
   const files = useAll("/v1/tenants/{tenant}/objects", { path: { tenant }, live: false });
   const [isAdding, setAdding] = useState(false);
   const mayAdd = useMay()("PUT /v1/tenants/{tenant}/objects/{name}") && !input.disabled;
@@ -111,7 +113,7 @@ export function GreetingField({ tenant, value, onChange, isTenantsMusic, ...inpu
         {...input}
         allowDeselect={false}
         {...dropdownOf([files])}
-        data={options(uploaded, value, isTenantsMusic)}
+        data={isOwnOnly ? uploaded : options(uploaded, value, isTenantsMusic)}
         value={value || null}
         onChange={(next) => next && onChange(next)}
         inputContainer={withButtons}

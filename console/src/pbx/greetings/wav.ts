@@ -1,10 +1,10 @@
 // Encodes a microphone recording as WAV, because the server does not read the WebM that browsers record.
 
 /** Wideband, which G.722 and Opus callers hear in full. */
-const SAMPLE_RATE = 16_000;
+export const SAMPLE_RATE = 16_000;
 const HEADER_BYTES = 44;
 
-function encode(samples: Float32Array): Blob {
+export function encode(samples: Float32Array): Blob {
   const view = new DataView(new ArrayBuffer(HEADER_BYTES + samples.length * 2));
   const text = (at: number, tag: string) => [...tag].forEach((char, i) => view.setUint8(at + i, char.charCodeAt(0)));
   text(0, "RIFF");

@@ -2,8 +2,8 @@ import { Megaphone } from "lucide-react";
 import type { ReactNode } from "react";
 import { useTenant } from "../../api";
 import { t } from "../../i18n";
-import { DataTable, Page, formatPhone, tenantPath } from "../../kit";
-import { labelOf } from "../../kit/names";
+import { DataTable, Page, StatusBadge, formatPhone, tenantPath } from "../../kit";
+import { labelOf, useNames } from "../../kit/names";
 import { FeatureHint } from "../../shop/features";
 import { numbersOf, useNumbers } from "../routing/numbers";
 import { AddButton } from "../routing/RoutedPage";
@@ -11,11 +11,12 @@ import { PAGING_GROUP } from "./pagingGroup";
 
 export default function PagingList(): ReactNode {
   const tenant = useTenant();
+  const names = useNames();
   const numbers = useNumbers().data;
   return (
     <Page
       title={PAGING_GROUP.title}
-      description={t("Speak through the loudspeakers of several phones at once.")}
+      description={t("Speak through several phones at once, ring bells, or play an emergency message.")}
       actions={<AddButton type={PAGING_GROUP} />}
     >
       <FeatureHint feature="room" subject={PAGING_GROUP.title} />
@@ -33,7 +34,16 @@ export default function PagingList(): ReactNode {
             header: t("Numbers"),
             cell: ({ name = "" }) => numbersOf(numbers, { room: name }).map(formatPhone).join(", "),
           },
-          { header: t("Members"), cell: ({ calls }) => calls?.map(formatPhone).join(", ") },
+          {
+            header: t("Message"),
+            cell: ({ plays, emergency }) => (
+              <>
+                {plays ? names("prompt", plays) : t("The caller's voice")}{" "}
+                {emergency && <StatusBadge tone="bad">{t("Emergency page")}</StatusBadge>}
+              </>
+            ),
+          },
+          { header: t("Members"), secondary: true, cell: ({ calls }) => calls?.map(formatPhone).join(", ") },
         ]}
         empty={{
           icon: Megaphone,

@@ -1,13 +1,28 @@
-import { Button, Group } from "@mantine/core";
+import { Button, Group, Text } from "@mantine/core";
 import { CalendarClock, Plus } from "lucide-react";
-import { useState } from "react";
+import { type ReactNode, useState } from "react";
 import { api, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, DataTable, Page, formatDateTime, formatPhone } from "../../kit";
 import { useNames } from "../../kit/names";
 import { May } from "../../kit/rights";
+import { describeTimes } from "../calendar/TimesInput";
+import { useTimeZone } from "../calendar/useTimeZone";
 import { ScheduleDialog } from "./ScheduleDialog";
-import { SCHEDULED_CALL, type ScheduledCall, isCallback, purposeLabel } from "./scheduledCall";
+import { SCHEDULED_CALL, type ScheduledCall, isCallback, nextText, purposeLabel } from "./scheduledCall";
+
+function When({ call }: { call: ScheduledCall }): ReactNode {
+  const { zone } = useTimeZone();
+  if (!call.repeats) return isCallback(call) ? t("When its turn comes") : formatDateTime(call.at);
+  return (
+    <>
+      {describeTimes(call.repeats.times)}
+      <Text size="xs" c="dimmed">
+        {t("Next: {time}", { time: nextText(call, zone) })}
+      </Text>
+    </>
+  );
+}
 
 export default function ScheduledList() {
   const [tenant, names] = [useTenant(), useNames()];
@@ -54,11 +69,7 @@ export default function ScheduledList() {
         defaultSort="at"
         columns={[
           { header: t("Number"), sort: "calls", cell: ({ calls }) => formatPhone(calls) },
-          {
-            header: t("Time"),
-            sort: "at",
-            cell: (call) => (isCallback(call) ? t("When its turn comes") : formatDateTime(call.at)),
-          },
+          { header: t("Time"), sort: "at", cell: (call) => <When call={call} /> },
           { header: t("On answer"), cell: (call) => purposeLabel(call, names) },
           { header: t("Calling extension"), secondary: true, cell: ({ by }) => by },
           { header: "", cell: buttons },
