@@ -1,5 +1,5 @@
-import { Alert, Switch } from "@mantine/core";
-import type { ReactElement } from "react";
+import { Alert, Button, Switch } from "@mantine/core";
+import { type ReactElement, Suspense, lazy, useState } from "react";
 import { useAllows, useGet, useIsLimited } from "../api";
 import { refreshed } from "../api/cache";
 import { t } from "../i18n";
@@ -7,13 +7,17 @@ import { FieldRow, Form, HoursField, SecretField, SwitchField, TextField } from 
 import { Loaded, Section, useAction, useField, useForm } from "../kit";
 import { PhoneField, PhoneListField } from "../kit/form/PhoneField";
 import { AdminFields, May } from "../kit/rights";
+import { hoursError } from "../pbx/calendar/calendar";
 import { GroupLogins } from "../pbx/ring-groups/logins";
 import { useFeatureCodes } from "../pbx/codes/useFeatureCodes";
 import { Forwarding } from "./handling/Forwarding";
+import { QuietHoursFields } from "./handling/QuietHours";
 import { CALL_HANDLING, type CallHandling, type ExtensionRef } from "./handling/save";
 import { changesOf, fromValues, saveChanges, toValues } from "./handling/save";
 import { SpeedDials, speedDialErrors } from "./handling/SpeedDials";
 import { WakeUpCall } from "./handling/WakeUpCall";
+
+const BulkChange = lazy(() => import("../pbx/extensions/BulkChange"));
 
 type Props = ExtensionRef & { saved: CallHandling };
 
@@ -75,6 +79,28 @@ function Calendar({ error }: { error?: string | null }): ReactElement {
   );
 }
 
+function QuietHours({ value }: { value: CallHandling["quiet_hours"] }): ReactElement {
+  const [isCopying, setCopying] = useState(false);
+  const copy = Boolean(value?.hours?.open?.length) && (
+    <May to="POST /v1/tenants/{tenant}/extension-changes">
+      <Button size="xs" variant="default" onClick={() => setCopying(true)}>
+        {t("Give to several extensions")}
+      </Button>
+    </May>
+  );
+  const initial = { setting: "quiet_hours", quiet_hours: value } as const;
+  return (
+    <Section
+      title={t("Quiet hours")}
+      description={t("Do not disturb by the clock, such as during lessons. Pages and bells still sound.")}
+      actions={copy}
+    >
+      <QuietHoursFields />
+      <Suspense>{isCopying && <BulkChange initial={initial} onClose={() => setCopying(false)} />}</Suspense>
+    </Section>
+  );
+}
+
 function Settings({ saved, ...path }: Props): ReactElement {
   const codes = useFeatureCodes(path.tenant);
   const [pull, hotDesk] = [codes.of("call_pull"), codes.of("hot_desk")];
@@ -83,7 +109,8 @@ function Settings({ saved, ...path }: Props): ReactElement {
   const form = useForm({
     initial,
     draft: `call-handling/${path.tenant}/${path.extension}`,
-    validate: ({ pin, speed_dials }) => ({
+    validate: ({ pin, speed_dials, quiet_hours }) => ({
+      "quiet_hours.hours.open": hoursError(quiet_hours?.hours?.open),
       pin: Boolean(pin) && !/^\d{4,12}$/.test(pin ?? "") && t("Use 4 to 12 digits."),
       ...speedDialErrors(speed_dials),
     }),
@@ -93,6 +120,7 @@ function Settings({ saved, ...path }: Props): ReactElement {
   return (
     <Form needs={`PUT ${CALL_HANDLING}`} form={form}>
       <Forwarding {...path} />
+      <QuietHours value={form.values.quiet_hours} />
       <AdminFields>
         <Section
           title={t("Mobile phone")}

@@ -183,7 +183,7 @@ test("a user sets and removes a mobile that rings and forwards by caller", async
   await busy.fill("102");
   await page.getByLabel("Mobile number").fill("+44 7700 900101");
   await rings.press("Space");
-  await page.getByRole("button", { name: "Add hours" }).click();
+  await page.getByRole("group", { name: "Mobile hours" }).getByRole("button", { name: "Add hours" }).click();
   const settings = {
     ring_mobile: true,
     mobile_hours: ["Mon-Fri 09:00-17:00"],

@@ -22,6 +22,13 @@ function normalizeForward(forward: Schemas["Forward"]): Schemas["Forward"] {
   return { ...Object.fromEntries(targets), after: forward.after };
 }
 
+/** Names each field, because a patch keeps omitted ones. Without hours, it is the empty value that removes them. */
+export function quietHoursBody(quiet: CallHandling["quiet_hours"]): Schemas["QuietHours"] {
+  const { hours, except_internal = false } = quiet?.hours?.open?.length ? quiet : {};
+  const { open = [], holidays = [], holiday_lists = [] } = hours ?? {};
+  return { hours: { open, holidays, holiday_lists }, except_internal };
+}
+
 export function fromValues({ speed_dials, forward = {}, refuses, calendar, ...rest }: Values): CallHandling {
   const auth = calendar?.url && calendar.auth?.username ? calendar.auth : undefined;
   const hasCalendar = calendar?.url || calendar?.mailbox;
@@ -29,6 +36,7 @@ export function fromValues({ speed_dials, forward = {}, refuses, calendar, ...re
     ...rest,
     forward: normalizeForward(forward),
     forward_except: rest.forward_except?.map(normalizeNumber),
+    quiet_hours: quietHoursBody(rest.quiet_hours),
     refuses: refuses?.map(normalizeNumber),
     // These two would be kept if they were omitted.
     forward_internal: normalizeForward(rest.forward_internal ?? {}),
