@@ -14,6 +14,7 @@ import { explainInUse } from "../refusal";
 import { isDid } from "../routing/destination";
 import { NUMBER } from "../routing/numbers";
 import { BoundDestination } from "./fields";
+import { MissedCallsSection, noticeErrors, noticesBody } from "./MissedCallsSection";
 
 const CallRoute = lazy(() => import("./route/CallRoute"));
 
@@ -58,6 +59,7 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
   const form = useForm({
     initial: { ...saved, hasAddress: Boolean(saved.emergency_address?.street), hasSms: Boolean(saved.sms) },
     draft: `numbers/${path.tenant}/${path.key}`,
+    validate: ({ missed_calls, hasSms }) => noticeErrors(missed_calls, hasSms),
     onSubmit: ({ hasAddress, emergency_address, product, hasSms, sms, ...rest }) => {
       // The API keeps an omitted address or product, and removes an empty one.
       const body = {
@@ -65,6 +67,7 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
         ...labelBody(rest, saved),
         emergency_address: hasAddress ? emergency_address : saved.emergency_address && {},
         product: product ?? (saved.product && ""),
+        missed_calls: noticesBody(rest.missed_calls, hasSms),
         sms: hasSms ? { extensions: sms?.extensions ?? [] } : saved.sms && { enabled: false },
       };
       return api.put(NUMBER, { path, body });
@@ -82,6 +85,7 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
         <>
           <AddressSection saved={saved} />
           <NumberSms isOn={form.values.hasSms} />
+          <MissedCallsSection hasSms={form.values.hasSms} />
           <Price saved={saved} />
         </>
       )}
