@@ -27,6 +27,11 @@ export const routes: PageRoute[] = [
     nav: { group: "desk", label: t("Phone book"), icon: BookUser, order: 35 },
   },
   {
+    path: "/t/:tenant/phone-book/:key",
+    needs: "GET /v1/tenants/{tenant}/contacts/{key}",
+    load: () => import("./contact/ContactPage"),
+  },
+  {
     path: "/t/:tenant/click-to-call",
     when: hasExtension,
     load: () => import("./calling/CallingSettings"),

@@ -2,6 +2,7 @@ import { ActionIcon, Box, Group, ScrollArea, Text } from "@mantine/core";
 import { Phone, PhoneIncoming, PhoneMissed, PhoneOutgoing } from "lucide-react";
 import type { ReactElement } from "react";
 import { type Schemas, useGet, useSession } from "../api";
+import { NoteButton, noteSummary } from "../calls/notes/NoteButton";
 import { useContactName } from "../crm/phoneBook/useContactName";
 import { locale, t } from "../i18n";
 import { Loaded, formatDuration } from "../kit";
@@ -74,7 +75,11 @@ export function Entry({ call, extension, action, prefix }: EntryProps): ReactEle
         <Text size="xs" c="dimmed">
           {formatStart(call.started_at)} · {outcomeOf(call, extension)}
         </Text>
+        <Text size="xs" fs="italic" truncate>
+          {noteSummary(call)}
+        </Text>
       </Box>
+      <NoteButton {...{ tenant, call }} isIcon />
       {action}
       {action === undefined && isDialable(number) && (
         <ActionIcon variant="default" aria-label={t("Call {number}", { number: formatPhone(number) })} onClick={dial}>

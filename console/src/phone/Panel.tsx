@@ -62,7 +62,9 @@ export function Panel({ account, onClose }: { account: SipAccount; onClose: () =
   const [showsDevices, setShowsDevices] = useState(false);
   // The choice ends with the panel, so that no call presents a number that the user does not see.
   const [callerId, setCallerId] = useState("");
-  const onKeyDown = ({ key, altKey, ctrlKey, target }: KeyboardEvent): void => {
+  const onKeyDown = ({ key, altKey, ctrlKey, target, currentTarget }: KeyboardEvent): void => {
+    // React also passes on the keys of a dialog that the panel has opened.
+    if (target instanceof Node && !currentTarget.contains(target)) return;
     // Alt and a digit choose an agent's outcome code. AltGr, which some layouts need for "#", also sets Ctrl.
     if (altKey && !ctrlKey) return;
     if (key === "Escape") onClose();

@@ -3,6 +3,7 @@
 import { Alert, Button, Group } from "@mantine/core";
 import { History, SearchX, X } from "lucide-react";
 import { useGet, useSession, useTenant } from "../../api";
+import { ContactLink } from "../../crm/contact/ContactLink";
 import { t } from "../../i18n";
 import { type Column, DataTable, Page, Picker, type TableFilter, setUrlParams, useUrlState } from "../../kit";
 import { formatDuration, formatMoney, formatPhone, humanize, tenantPath } from "../../kit";
@@ -39,8 +40,23 @@ const FILTERS: TableFilter[] = [
 
 const COLUMNS: Column<Interaction>[] = [
   { header: t("Time"), cell: (call) => <StartTime at={call.started_at} /> },
-  { header: t("From"), cell: (call) => <Party number={call.from} name={call.from_name} /> },
-  { header: t("Dialled"), cell: (call) => call.dialled && <Callee number={call.dialled} name={call.dialled_name} /> },
+  {
+    header: t("From"),
+    cell: (call) => (
+      <ContactLink number={call.direction === "inbound" ? call.from : undefined}>
+        <Party number={call.from} name={call.from_name} />
+      </ContactLink>
+    ),
+  },
+  {
+    header: t("Dialled"),
+    cell: (call) =>
+      call.dialled && (
+        <ContactLink number={call.direction === "outbound" ? call.dialled : undefined}>
+          <Callee number={call.dialled} name={call.dialled_name} />
+        </ContactLink>
+      ),
+  },
   { header: t("Direction"), secondary: true, cell: (call) => humanize(call.direction) },
   { header: t("Outcome"), cell: (call) => <Result call={call} /> },
   {

@@ -2,13 +2,16 @@
 
 import { Code, SimpleGrid, Text, Timeline } from "@mantine/core";
 import { type Schemas, useGet, useTenant } from "../../api";
+import { useContactPath } from "../../crm/contact/ContactLink";
 import { t } from "../../i18n";
-import { type Column, DescriptionList, Loaded, Page, Section, SimpleTable, useParam } from "../../kit";
+import { type Column, DescriptionList, LinkButton, Loaded, Page, Section, SimpleTable, useParam } from "../../kit";
 import { formatDateTime, formatDuration, formatMoney, formatTime, humanize, tenantPath } from "../../kit";
 import { useNames } from "../../kit/names";
 import { BlockButton } from "../../pbx/blocklist/BlockButton";
 import { Recordings } from "../call/CallRecordings";
 import { Callee, type Cdr, Outcome, Party, partyText, useTargetName } from "../display";
+import { NoteButton } from "../notes/NoteButton";
+import { Notes } from "../notes/Notes";
 import { OutcomeBadge, callbackText } from "./display";
 import { describe, withoutRepeats } from "./timelineText";
 
@@ -79,6 +82,22 @@ function Details({ call }: { call: Detail }) {
   );
 }
 
+function Actions({ call }: { call: Detail }) {
+  const tenant = useTenant();
+  const contact = useContactPath({ inbound: call.from, outbound: call.dialled }[call.direction]);
+  return (
+    <>
+      <NoteButton {...{ tenant, call }} />
+      {contact && (
+        <LinkButton href={contact} variant="default">
+          {t("Open contact")}
+        </LinkButton>
+      )}
+      <BlockButton call={call} />
+    </>
+  );
+}
+
 export default function InteractionPage() {
   const tenant = useTenant();
   const id = useParam("id");
@@ -93,11 +112,12 @@ export default function InteractionPage() {
       }
       breadcrumbs={[{ label: t("Call history"), href: tenantPath(tenant, "history") }]}
       badge={call && <OutcomeBadge call={call} />}
-      actions={call && <BlockButton call={call} />}
+      actions={call && <Actions call={call} />}
     >
       <Loaded query={query}>
         {(loaded) => (
           <>
+            <Notes calls={[loaded]} />
             <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
               <Decisions call={loaded} />
               <Details call={loaded} />

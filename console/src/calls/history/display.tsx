@@ -5,6 +5,7 @@ import type { Schemas } from "../../api";
 import { t } from "../../i18n";
 import { StatusBadge, type Tone } from "../../kit";
 import { partyText } from "../display";
+import { noteSummary } from "../notes/NoteButton";
 
 export type Interaction = Schemas["InteractionView"];
 
@@ -42,13 +43,18 @@ export function resultDetail(call: Interaction): string | undefined {
 }
 
 export function Result({ call }: { call: Interaction }) {
-  const detail = resultDetail(call);
+  const [detail, note] = [resultDetail(call), noteSummary(call)];
   return (
     <Stack gap={2} align="flex-start">
       <OutcomeBadge call={call} />{" "}
       {detail && (
         <Text size="xs" c="dimmed">
           {detail}
+        </Text>
+      )}
+      {note && (
+        <Text size="xs" fs="italic" maw={220} truncate>
+          {note}
         </Text>
       )}
     </Stack>

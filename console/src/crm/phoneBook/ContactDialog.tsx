@@ -7,7 +7,6 @@ import { ConfirmButton, FieldRow, FormDialog, type FormErrors, SelectField, Text
 import { CONTACT, type Contact, LABELS, nameOf } from "./contact";
 
 const NUMBERS_MAX = 10;
-const BLANK: Contact = { numbers: [{ label: verbatim("work") }] };
 const OPTIONS = Object.entries(LABELS).map(([value, label]) => ({ value, label }));
 
 function errorsOf(contact: Contact): FormErrors {
@@ -20,11 +19,19 @@ function errorsOf(contact: Contact): FormErrors {
   return { name: !nameOf(contact).trim() && t("Enter a name or a company."), ...Object.fromEntries(numbers) };
 }
 
-export function ContactDialog(props: { tenant: string; contact?: Contact; onClose: () => void }) {
-  const { tenant, contact, onClose } = props;
+interface Props {
+  tenant: string;
+  contact?: Contact;
+  /** The first number of a new contact. */
+  number?: string;
+  onClose: () => void;
+  onDeleted?: () => void;
+}
+
+export function ContactDialog({ tenant, contact, number, onClose, onDeleted = onClose }: Props) {
   const [key] = useState(() => contact?.id ?? randomHex(8));
   const form = useForm<Contact>({
-    initial: useCurrent(CONTACT, { tenant, key }, contact) ?? BLANK,
+    initial: useCurrent(CONTACT, { tenant, key }, contact) ?? { numbers: [{ number, label: verbatim("work") }] },
     validate: errorsOf,
     onSubmit: (body) => api.put(CONTACT, { path: { tenant, key }, body }),
     success: t("Contact saved"),
@@ -89,7 +96,7 @@ export function ContactDialog(props: { tenant: string; contact?: Contact; onClos
             title={t("Delete {contact}?", { contact: nameOf(contact) })}
             message={t("The contact disappears from all phones.")}
             success={t("Contact deleted")}
-            onConfirm={() => api.delete(CONTACT, { path: { tenant, key } }).then(onClose)}
+            onConfirm={() => api.delete(CONTACT, { path: { tenant, key } }).then(onDeleted)}
           >
             {t("Delete contact")}
           </ConfirmButton>

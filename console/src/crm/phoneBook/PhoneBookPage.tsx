@@ -1,36 +1,17 @@
-import { Button, Group, Menu, Stack, Text } from "@mantine/core";
+import { Button, Group, Menu } from "@mantine/core";
 import { BookUser, Download, Plus, Upload } from "lucide-react";
 import { useState } from "react";
 import { apiUrl, download, useMay, useTenant } from "../../api";
 import { useTenantPhone } from "../../desk/useTenantPhone";
 import { t } from "../../i18n";
-import { DataTable, NO_VALUE, Page, TextLink, formatPhone, useAction } from "../../kit";
-import { dialPath } from "../calling/links";
-import { type Contact, LABELS, nameOf } from "./contact";
+import { DataTable, NO_VALUE, Page, tenantPath, useAction } from "../../kit";
+import { type Contact, nameOf } from "./contact";
 import { ContactDialog } from "./ContactDialog";
+import { ContactNumbers } from "./ContactNumbers";
 import { ImportDialog } from "./ImportDialog";
 
 /** A contact without a name has its company in the first column already. */
 const companyOf = ({ name, company }: Contact) => (name && company !== name && company) || NO_VALUE;
-
-function Numbers({ contact, mayCall }: { contact: Contact; mayCall: boolean }) {
-  return (
-    <Stack gap={2}>
-      {contact.numbers?.map(({ number = "", label = "work" }) => (
-        <span key={number + label} className="no-wrap">
-          {mayCall && label !== "fax" ? (
-            <TextLink href={dialPath(number)}>{formatPhone(number)}</TextLink>
-          ) : (
-            formatPhone(number)
-          )}{" "}
-          <Text span size="xs" c="dimmed">
-            {LABELS[label]}
-          </Text>
-        </span>
-      ))}
-    </Stack>
-  );
-}
 
 function ExportMenu({ tenant }: { tenant: string }) {
   const save = useAction((format: "csv" | "vcard") => {
@@ -56,7 +37,7 @@ export default function PhoneBookPage() {
   const tenant = useTenant();
   const mayEdit = useMay()("PUT /v1/tenants/{tenant}/contacts/{key}");
   const mayCall = useTenantPhone(tenant) !== undefined;
-  const [dialog, setDialog] = useState<"import" | { contact?: Contact }>();
+  const [dialog, setDialog] = useState<"import" | "add">();
   const close = () => setDialog(undefined);
   const actions = (
     <Group gap="xs">
@@ -64,7 +45,7 @@ export default function PhoneBookPage() {
         {t("Import")}
       </Button>
       <ExportMenu tenant={tenant} />
-      <Button leftSection={<Plus size={16} />} onClick={() => setDialog({})}>
+      <Button leftSection={<Plus size={16} />} onClick={() => setDialog("add")}>
         {t("Add contact")}
       </Button>
     </Group>
@@ -82,11 +63,11 @@ export default function PhoneBookPage() {
         search={t("Name, company or number")}
         defaultSort="name"
         csv={false}
-        onRowClick={mayEdit ? (contact) => setDialog({ contact }) : undefined}
+        rowHref={({ id }) => tenantPath(tenant, "phone-book", id)}
         columns={[
           { header: t("Name"), sort: "name", cell: nameOf },
           { header: t("Company"), sort: "company", secondary: true, cell: companyOf },
-          { header: t("Numbers"), cell: (contact) => <Numbers contact={contact} mayCall={mayCall} /> },
+          { header: t("Numbers"), cell: (contact) => <ContactNumbers contact={contact} mayCall={mayCall} /> },
           { header: t("E-mail address"), secondary: true, cell: ({ email }) => email || NO_VALUE },
         ]}
         empty={{
@@ -98,7 +79,7 @@ export default function PhoneBookPage() {
         }}
       />
       {dialog === "import" && <ImportDialog tenant={tenant} onClose={close} />}
-      {typeof dialog === "object" && <ContactDialog tenant={tenant} contact={dialog.contact} onClose={close} />}
+      {dialog === "add" && <ContactDialog tenant={tenant} onClose={close} />}
     </Page>
   );
 }
