@@ -14,7 +14,7 @@ const STALE_MS = 10_000;
 const columns = (count: number) => ({ gridTemplateColumns: `repeat(${count},1fr)` });
 
 function Queue({ queue }: { queue: Schemas["WallboardQueue"] }) {
-  const { display_name, waiting, wait_s, today, alerts } = queue;
+  const { display_name, waiting, wait_s, callbacks, today, alerts } = queue;
   const statistic = (label: string, value: ReactNode, threshold = "") => (
     <div role="group" aria-label={label} className={alerts.includes(threshold) ? classes.alert : undefined}>
       <b>
@@ -30,6 +30,7 @@ function Queue({ queue }: { queue: Schemas["WallboardQueue"] }) {
       <div className={classes.statistics}>
         {statistic(t("Waiting"), waiting, "waiting")}
         {statistic(t("Longest wait"), formatDuration(waiting ? wait_s : null), "wait_s")}
+        {callbacks > 0 && statistic(t("Callbacks"), callbacks)}
         {statistic(t("Answered"), today.answered)}
         {statistic(t("Abandoned"), today.abandoned)}
         {statistic(t("Service level"), formatPercent(today.service_level_percent), "service_level_percent")}
