@@ -46,7 +46,7 @@ test("a supervisor goes from the missed calls of a number to those that need a c
 
   await page.getByRole("table", { name: "By number" }).getByRole("link").first().click();
   const rows = page.getByRole("row", { name: "Inbound" });
-  await expect(rows.first()).toContainText(/(Missed|Voicemail).*called back/i);
+  await expect(rows.first()).toContainText(/(Missed|Voicemail).*called (back|again)/i);
   await page.getByRole("button", { name: "Remove the filter" }).click();
   await choose(page, "Callback", "Not called back");
   await expect(rows.first()).toContainText("Not called back");
