@@ -92,7 +92,7 @@ function QuietHours({ value }: { value: CallHandling["quiet_hours"] }): ReactEle
   return (
     <Section
       title={t("Quiet hours")}
-      description={t("Do not disturb by the clock, such as during lessons. Pages and bells still sound.")}
+      description={t("Do not disturb by the clock, such as during lessons. Pages and bells still play.")}
       actions={copy}
     >
       <QuietHoursFields />

@@ -5,7 +5,7 @@ import { type Schemas, choose, expect, openPage, test } from "../fixtures.ts";
 import { inspect } from "../support/shot.ts";
 import { toneFile } from "../support/tones.ts";
 
-const SOUND = new Blob([new Uint8Array(toneFile("sound", 600, 1).buffer)], { type: "audio/wav" });
+const AUDIO = new Blob([new Uint8Array(toneFile("audio", 600, 1).buffer)], { type: "audio/wav" });
 
 const click = (scope: Page | Locator, name: string): Promise<void> =>
   scope.getByRole("button", { name, exact: true }).click();
@@ -16,12 +16,12 @@ test("a secretary sets bells and a lockdown message", async ({ page, api, makeTe
   const bells = async (): Promise<unknown> => (await api.get<Schemas["List_Appointment"]>(`${at}/appointments`)).items;
   await api.put(`${at}/rooms/school`, { pages: true, calls: ["101", "102"] });
   await api.put(`${at}/numbers/803`, { to: { room: "school" } });
-  await api.put(`${at}/objects/lockdown`, SOUND);
+  await api.put(`${at}/objects/lockdown`, AUDIO);
   await api.put(`${at}/holiday-lists/england`, { country: "GB" });
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/paging-groups/school` });
   await click(page, "Add bell");
   await click(dialog, "Use a standard chime");
-  await expect(dialog.getByRole("combobox", { name: "Sound" })).toHaveValue("chime");
+  await expect(dialog.getByRole("combobox", { name: "Audio" })).toHaveValue("chime");
   await click(dialog, "Save");
   await expect(dialog).toContainText("Choose at least one day and one time.");
   await dialog.getByLabel("Time 1", { exact: true }).fill("08:55");
@@ -61,12 +61,12 @@ test("a secretary sets bells and a lockdown message", async ({ page, api, makeTe
 
 test("a scheduled call repeats, and then is placed once", async ({ page, api, makeTenant, logIn }) => {
   const [tenant, dialog] = [await makeTenant(), page.getByRole("dialog")];
-  await api.put(`/v1/tenants/${tenant}/objects/reminder`, SOUND);
+  await api.put(`/v1/tenants/${tenant}/objects/reminder`, AUDIO);
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/scheduled-calls` });
   await click(page, "Schedule a call");
   await dialog.getByLabel("Number to call").fill("102");
   await choose(dialog, "On answer", "Play a recording");
-  await choose(dialog, "Sound", "reminder");
+  await choose(dialog, "Audio", "reminder");
   await dialog.getByRole("switch", { name: "Repeat every week" }).check();
   await dialog.getByLabel("Time 1", { exact: true }).fill("06:30");
   await inspect(page, "repeating-call");

@@ -20,7 +20,7 @@ export function BellDialog({ room, bell, onClose }: Props): ReactNode {
   const [id] = useState(() => bell.id ?? `bell-${randomHex(8)}`);
   const [purpose, target] = splitTarget(bell);
   // The API can also give a bell a call flow, which stays unless a recording is chosen.
-  const needsSound = !bell.id || purpose === "play";
+  const needsAudio = !bell.id || purpose === "play";
   const payer = room.moderators?.[0] ?? room.calls?.find((number) => !number.startsWith("+"));
   const form = useForm<{ play?: string; by?: string; repeats: Calendar }>({
     initial: { play: purpose === "play" ? target : undefined, by: bell.by ?? payer, repeats: bell.repeats ?? {} },
@@ -37,9 +37,9 @@ export function BellDialog({ room, bell, onClose }: Props): ReactNode {
     <FormDialog form={form} title={bell.id ? t("Edit bell") : t("Add bell")} size="lg" onClose={onClose}>
       <BoundGreeting
         name="play"
-        label={t("Sound")}
-        description={t("Choose a sound or a message, or upload or record one with +.")}
-        required={needsSound}
+        label={t("Audio")}
+        description={t("Choose a chime or a message, or upload or record one with +.")}
+        required={needsAudio}
         isOwnOnly
       />
       {!form.values.play && <ChimeButton onChoose={(name) => form.set("play", name)} />}

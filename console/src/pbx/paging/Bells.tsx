@@ -43,7 +43,7 @@ export function Bells({ room }: { room: Schemas["Room"] }): ReactNode {
   return (
     <Section
       title={t("Bells")}
-      description={t("Play a sound or a message on these phones at set times.")}
+      description={t("Play a chime or a message on these phones at set times.")}
       actions={add}
     >
       {all && !number && <Text size="sm">{t("Bells need an internal number. Assign one below.")}</Text>}
@@ -54,7 +54,7 @@ export function Bells({ room }: { room: Schemas["Room"] }): ReactNode {
           rowKey={({ id }) => id}
           columns={[
             { header: t("Times"), cell: ({ repeats }) => describeTimes(repeats?.times) },
-            { header: t("Sound"), cell: (bell) => purposeLabel(bell, names) },
+            { header: t("Audio"), cell: (bell) => purposeLabel(bell, names) },
             { header: t("Next time"), secondary: true, cell: (bell) => nextText(bell, zone) },
             mayEdit && { header: "", cell: buttons },
           ]}

@@ -47,7 +47,7 @@ export function PagingForm({ room }: { room: Schemas["Room"] }): ReactNode {
           <BoundGreeting
             name="plays"
             label={t("Message")}
-            description={t("Choose a sound or a message, or upload or record one with +.")}
+            description={t("Choose a chime or a message, or upload or record one with +.")}
             required
             isOwnOnly
           />

@@ -12,7 +12,7 @@ import { PURPOSES, SCHEDULED_CALL, type ScheduledCall, fromValues, toValues } fr
 
 const TARGETS = {
   wake_up: null,
-  play: <BoundGreeting key="play" name="targets.play" label={t("Sound")} required isOwnOnly />,
+  play: <BoundGreeting key="play" name="targets.play" label={t("Audio")} required isOwnOnly />,
   number: <PhoneField key="number" name="targets.number" label={t("Number to connect")} required />,
   room: <PickerField key="room" name="targets.room" kind="conference" label={t("Conference")} required />,
   queue: <PickerField key="queue" name="targets.queue" kind="queue" label={t("Queue")} required />,

@@ -22,6 +22,7 @@ export const TENANT_GROUPS: PageGroup[] = [
     pages: {
       numbers: t("Your phone numbers and internal numbers, and where their calls go."),
       "ring-groups": t("One number rings several extensions."),
+      rotas: t("Ring the person who is on call, and escalate if nobody answers."),
       hours: t("Route a number by the time of day."),
       menus: t("Callers choose with their keypad where their call goes."),
       queues: t("Callers wait in line for the next available agent."),
@@ -41,7 +42,7 @@ export const TENANT_GROUPS: PageGroup[] = [
       voicemail: t("Play messages and read received faxes."),
       "call-handling": t("Forwarding, do not disturb and speed dials of an extension."),
       conferences: t("Rooms in which several callers talk to each other."),
-      "paging-groups": t("Speak through the loudspeakers of several phones at once."),
+      "paging-groups": t("Speak through several phones at once, ring bells, or play an emergency message."),
       "phone-book": t("Shared by all desk phones and softphones. Incoming calls show these names."),
       "feature-codes": t("What to dial on a phone to forward, park or pick up a call."),
       "click-to-call": t("Dial phone links with this browser."),

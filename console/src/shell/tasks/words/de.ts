@@ -69,6 +69,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       Abwurf, niemand nimmt ab, aus der Gruppe abmelden`,
     callLabel: `Anzeigen, welche Gruppe oder Nummer angerufen wurde
       Namenspräfix, Klingelton, Rufton`,
+    rota: `Einen Bereitschaftsplan anlegen
+      Rufbereitschaft, Notdienst, Dienstplan, Eskalation, Schicht tauschen`,
     hours: `Anrufe nach Öffnungszeiten leiten
       Geschäftszeiten, Bürozeiten, Zeitsteuerung, Zeitplan, Feierabend, Wochenende, Mittagspause, geschlossen`,
     holidays: `An Feiertagen schließen
@@ -104,6 +106,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       Klingeldauer, Rufdauer, Sekunden, länger`,
     dnd: `„Nicht stören“ ein- oder ausschalten
       Anrufschutz, Ruhe, abwesend, Kalender`,
+    quietHours: `Ruhezeiten festlegen
+      Nachtruhe, Unterricht, Klassenzimmer`,
     callWaiting: `Anklopfen ein- oder ausschalten
       Zweitanruf, besetzt bei besetzt`,
     speedDial: `Kurzwahlen festlegen
@@ -120,6 +124,10 @@ export const vocabulary: Vocabulary<TaskId> = {
       Gegensprechen, Direktansprechen, automatische Annahme`,
     paging: `Eine Durchsagegruppe anlegen
       Durchsage, Sammeldurchsage, Ausruf, Lautsprecher`,
+    bells: `Einen Gong nach Zeitplan spielen
+      Pausengong, Schulglocke, Pausenzeichen, Stundenplan`,
+    lockdown: `Eine Notfalldurchsage auf allen Telefonen abspielen
+      Amokalarm, Evakuierung, Räumung, Alarmdurchsage`,
     conference: `Eine Konferenz anlegen
       Telefonkonferenz, Konferenzraum, Telko, Besprechung`,
     codes: `Die Funktionscodes ansehen oder ändern
@@ -186,6 +194,12 @@ export const vocabulary: Vocabulary<TaskId> = {
       Anrufliste, Anrufverlauf, Journal`,
     missed: `Verpasste Anrufe sehen
       entgangene Anrufe, unbeantwortet, zurückrufen`,
+    missedNotice: `Nach einem verpassten Anruf eine E-Mail oder SMS senden
+      Benachrichtigung, automatische Antwort`,
+    callNote: `Eine Notiz zu einem Anruf schreiben
+      Gesprächsnotiz, Kommentar, Vermerk`,
+    contactHistory: `Anrufe, SMS und Notizen eines Kontakts ansehen
+      Kontaktverlauf, Kundenhistorie`,
     cdrs: `Verbindungsdaten suchen und exportieren
       Einzelverbindungsnachweis, EVN, Gesprächsdaten, Anrufliste exportieren`,
     usage: `Anrufe, Minuten und Kosten auswerten

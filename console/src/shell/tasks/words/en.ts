@@ -118,6 +118,8 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       remove member, skip busy member, group voicemail`,
     callLabel: `Show which group or number was called
       caller name prefix, CID prefix, distinctive ring, ringtone, ring tone, Alert-Info`,
+    rota: `Set up an on-call rota
+      on call, on-call schedule, roster, duty, standby, rotation, escalation, swap shift, take turns`,
     hours: `Route calls by business hours
       opening hours, office hours, working hours, after hours, out of hours, time condition, time group, time of day,
       schedule, closed, weekend, evening, lunch, day of week, night, open, morning, afternoon, o'clock, shift,
@@ -161,6 +163,8 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       ring time, ring timeout, number of rings, seconds before voicemail, longer, dial timeout`,
     dnd: `Turn do not disturb on or off
       DND, silence phone, away, calendar`,
+    quietHours: `Set quiet hours
+      scheduled DND, silent during lessons, classroom, do not ring at night`,
     callWaiting: `Turn call waiting on or off
       second call, busy on busy, busy signal, beep`,
     speedDial: `Set speed dials
@@ -178,6 +182,10 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       auto answer, speakerphone`,
     paging: `Create a paging group
       page all phones, page everyone, broadcast, overhead, loudspeaker, speaker, tannoy, public address`,
+    bells: `Ring bells on a timetable
+      school bell, bell schedule, break bell, scheduled page, scheduled announcement, chime`,
+    lockdown: `Play an emergency message on all phones
+      lockdown, evacuation, emergency page, emergency broadcast, recorded page`,
     conference: `Create a conference
       conference room, conference bridge, conference PIN, meeting, meetme, moderator, participants, three way call,
       conference call, mute participant, invite participants, lock conference, record conference, kick, merge calls`,
@@ -258,6 +266,12 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       call history, call log, recent calls, who answered, track calls`,
     missed: `See missed calls
       unanswered, lost calls, call back, missed call report`,
+    missedNotice: `Send an e-mail or a text after a missed call
+      missed call notification, missed call alert, text back, auto reply`,
+    callNote: `Write a note on a call
+      call notes, comment, annotate, remark`,
+    contactHistory: `See a contact's calls, texts and notes
+      contact history, customer history, contact page`,
     cdrs: `Search and export call records
       CDR, call detail records, export call history, call log, CSV, Excel, download, carrier of a call,
       trunk of a call, call duration, call cost, filter calls`,

@@ -65,6 +65,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       desborde del grupo, nadie contesta, salir del grupo`,
     callLabel: `Mostrar a qué grupo o número se llamó
       prefijo del nombre, timbre distintivo, tono de llamada`,
+    rota: `Crear un turno de guardia
+      guardias, retén, rotación, escalado, cambiar turno`,
     hours: `Dirigir las llamadas según el horario
       horario comercial, horario de oficina, fuera de horario, cerrado, fin de semana`,
     holidays: `Cerrar los días festivos
@@ -100,6 +102,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       tiempo de timbre, número de tonos, segundos`,
     dnd: `Activar o desactivar «No molestar»
       ausente, calendario`,
+    quietHours: `Definir horas de silencio
+      aula, durante las clases, silencio nocturno`,
     callWaiting: `Activar o desactivar la llamada en espera
       segunda llamada`,
     speedDial: `Definir marcaciones rápidas
@@ -116,6 +120,10 @@ export const vocabulary: Vocabulary<TaskId> = {
       interfono, respuesta automática`,
     paging: `Crear un grupo de megafonía
       voceo, aviso general, altavoz, perifoneo`,
+    bells: `Programar timbres
+      timbre escolar, recreo, campana, aviso programado`,
+    lockdown: `Emitir un mensaje de emergencia en todos los teléfonos
+      confinamiento, evacuación, encierro`,
     conference: `Crear una conferencia
       sala de conferencias, multiconferencia, reunión`,
     codes: `Ver o cambiar los códigos de servicio
@@ -182,6 +190,12 @@ export const vocabulary: Vocabulary<TaskId> = {
       historial de llamadas, llamadas recientes`,
     missed: `Ver las llamadas perdidas
       no atendidas, devolver llamada`,
+    missedNotice: `Enviar un correo o un SMS tras una llamada perdida
+      notificación, respuesta automática`,
+    callNote: `Escribir una nota en una llamada
+      comentario, anotar, observación`,
+    contactHistory: `Ver las llamadas, SMS y notas de un contacto
+      ficha de contacto, historial del cliente`,
     cdrs: `Buscar y exportar registros de llamadas
       detalle de llamadas, exportar historial`,
     usage: `Analizar llamadas, minutos y cargos

@@ -66,6 +66,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       débordement du groupe, non-réponse, quitter le groupe`,
     callLabel: `Afficher le groupe ou le numéro appelé
       préfixe du nom, sonnerie distinctive`,
+    rota: `Créer une astreinte
+      garde, permanence, roulement, escalade, échanger un tour`,
     hours: `Acheminer les appels selon les horaires
       heures d’ouverture, heures ouvrées, plage horaire, fermé, soir, week-end`,
     holidays: `Fermer les jours fériés
@@ -101,6 +103,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       nombre de sonneries, délai, secondes`,
     dnd: `Activer ou désactiver « Ne pas déranger »
       NPD, absent, calendrier`,
+    quietHours: `Définir des heures de silence
+      salle de classe, pendant les cours, silence la nuit`,
     callWaiting: `Activer ou désactiver le signal d’appel
       double appel, second appel`,
     speedDial: `Définir des numéros abrégés
@@ -117,6 +121,10 @@ export const vocabulary: Vocabulary<TaskId> = {
       interphonie, décroché automatique`,
     paging: `Créer un groupe d’annonce
       appel général, diffusion, haut-parleur, sonorisation`,
+    bells: `Programmer des sonneries
+      sonnerie d’école, récréation, carillon, annonce programmée`,
+    lockdown: `Diffuser un message d’urgence sur tous les téléphones
+      confinement, PPMS, évacuation, alerte intrusion`,
     conference: `Créer une conférence
       pont de conférence, salle, audioconférence, réunion`,
     codes: `Voir ou modifier les codes de service
@@ -183,6 +191,12 @@ export const vocabulary: Vocabulary<TaskId> = {
       historique des appels, journal des appels`,
     missed: `Voir les appels manqués
       appels perdus, appels en absence, rappeler`,
+    missedNotice: `Envoyer un e-mail ou un SMS après un appel manqué
+      notification, réponse automatique`,
+    callNote: `Écrire une note sur un appel
+      commentaire, compte rendu, annoter`,
+    contactHistory: `Voir les appels, SMS et notes d’un contact
+      fiche contact, historique client`,
     cdrs: `Chercher et exporter le détail des appels
       relevé d’appels, tickets, exporter l’historique`,
     usage: `Analyser les appels, les minutes et les coûts
