@@ -183,9 +183,9 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     paging: `Create a paging group
       page all phones, page everyone, broadcast, overhead, loudspeaker, speaker, tannoy, public address`,
     bells: `Ring bells on a timetable
-      school bell, bell schedule, break bell, scheduled page, scheduled announcement, chime`,
+      school bell, bell schedule, break bell, scheduled announcement, chime`,
     lockdown: `Play an emergency message on all phones
-      lockdown, evacuation, emergency page, emergency broadcast, recorded page`,
+      lockdown, evacuation, emergency broadcast, emergency announcement`,
     conference: `Create a conference
       conference room, conference bridge, conference PIN, meeting, meetme, moderator, participants, three way call,
       conference call, mute participant, invite participants, lock conference, record conference, kick, merge calls`,
