@@ -63,6 +63,10 @@ export function summaryOf(impact: Impact, namesCustomers: boolean): string {
 const NOTES: Record<string, (count: number) => string> = {
   latest_cdrs_only: () => t("Only the latest calls were tried."),
   replay_cut_short: () => t("The time ran out before all calls were tried."),
+  choices_unknown: (count) =>
+    t("Callers who dialled an extension or a code in a menu: {count}. A change behind that menu is not shown for them.", {
+      count,
+    }),
   sums_lack_tenants: (count) =>
     t("Customers that the sums leave out, for lack of an exchange rate: {count}.", { count }),
   margin_lacks_calls: (count) =>
