@@ -1,4 +1,4 @@
-// What a school sets by the clock: bells, a lockdown message, repeating calls and quiet hours.
+// A school's settings: bells, a lockdown message, repeating calls and quiet hours.
 
 import type { Locator, Page } from "@playwright/test";
 import { type Schemas, choose, expect, openPage, test } from "../fixtures.ts";

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { t } from "../../i18n";
 import { SwitchField, useFormContext } from "../../kit";
+import { PhoneListField } from "../../kit/form/PhoneField";
 import { CalendarField } from "../../pbx/calendar/CalendarField";
 import type { CallHandling } from "./save";
 
@@ -16,6 +17,13 @@ export function QuietHoursFields(): ReactNode {
         onHolidays={t("The phone rings as usual on these days.")}
       />
       {hasHours && <SwitchField name="quiet_hours.except_internal" label={t("Colleagues still ring through")} />}
+      {hasHours && (
+        <PhoneListField
+          name="quiet_hours.except"
+          label={t("Callers who always ring through")}
+          placeholder={t("Add a number")}
+        />
+      )}
     </>
   );
 }

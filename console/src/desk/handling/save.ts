@@ -24,9 +24,9 @@ function normalizeForward(forward: Schemas["Forward"]): Schemas["Forward"] {
 
 /** Names each field, because a patch keeps omitted ones. Without hours, it is the empty value that removes them. */
 export function quietHoursBody(quiet: CallHandling["quiet_hours"]): Schemas["QuietHours"] {
-  const { hours, except_internal = false } = quiet?.hours?.open?.length ? quiet : {};
+  const { hours, except_internal = false, except = [] } = quiet?.hours?.open?.length ? quiet : {};
   const { open = [], holidays = [], holiday_lists = [] } = hours ?? {};
-  return { hours: { open, holidays, holiday_lists }, except_internal };
+  return { hours: { open, holidays, holiday_lists }, except_internal, except };
 }
 
 export function fromValues({ speed_dials, forward = {}, refuses, calendar, ...rest }: Values): CallHandling {
