@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
@@ -33,14 +33,21 @@ struct File {
     etag: String,
 }
 
-static FILES: LazyLock<BTreeMap<String, File>> = LazyLock::new(|| {
+type Files = BTreeMap<String, File>;
+
+async fn files() -> &'static Files {
+    static FILES: OnceLock<Files> = OnceLock::new();
+    crate::workers::built(&FILES, read_files).await
+}
+
+fn read_files() -> Files {
     let etag = |content| format!("\"{}\"", hex(Sha256::digest(content).get(..16).unwrap_or_default()));
     let mut files: Vec<_> = EMBEDDED.iter().map(|&(name, content)| (name.to_owned(), content)).collect();
     if let Some(folder) = ON_DISK {
         read_folder(Path::new(folder), "", &mut files);
     }
     files.into_iter().map(|(name, content)| (name, File { content, etag: etag(content) })).collect()
-});
+}
 
 fn read_folder(folder: &Path, prefix: &str, files: &mut Vec<(String, &'static [u8])>) {
     for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
@@ -78,14 +85,15 @@ const NOT_BUILT_PAGE: &str = "<!doctype html><html lang=\"en\"><meta charset=\"u
 /// The fallback for paths that are not API routes.
 pub(crate) async fn fallback(api: Shared, method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let is_manifest = method == Method::GET && uri.path().strip_prefix('/') == Some(MANIFEST);
+    let files = files().await;
     let branded =
-        is_manifest.then(|| branded_manifest(crate::brands::at_host(&api.cluster.view(), &headers)?));
-    branded.flatten().unwrap_or_else(|| serve(method, uri, headers))
+        is_manifest.then(|| branded_manifest(files, crate::brands::at_host(&api.cluster.view(), &headers)?));
+    branded.flatten().unwrap_or_else(|| serve(files, method, uri, headers))
 }
 
 /// The web app's manifest with a brand's name, colour and icon.
-fn branded_manifest(brand: &Brand) -> Option<Response> {
-    let mut fields: Map<String, Value> = serde_json::from_slice(FILES.get(MANIFEST)?.content).ok()?;
+fn branded_manifest(files: &Files, brand: &Brand) -> Option<Response> {
+    let mut fields: Map<String, Value> = serde_json::from_slice(files.get(MANIFEST)?.content).ok()?;
     fields.insert("name".to_owned(), json!(brand.name));
     fields.extend(brand.color.iter().map(|color| ("theme_color".to_owned(), json!(color))));
     let icon = brand.icon.as_ref().or(brand.logo.as_ref());
@@ -95,15 +103,15 @@ fn branded_manifest(brand: &Brand) -> Option<Response> {
 }
 
 /// Serves a static file, or `index.html` for a client-side route.
-fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Response {
+fn serve(files: &Files, method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let path = uri.path().trim_start_matches('/');
     // A nested path may end in an e-mail address or a network, so a dot marks a file only at the top level.
     let is_file = path.starts_with("assets/") || (path.contains('.') && !path.contains('/'));
     let is_page = !is_file && !["v1/", "provision/", "."].iter().any(|prefix| path.starts_with(prefix));
     let name = if is_page { INDEX_PAGE } else { path };
     let is_read = matches!(method, Method::GET | Method::HEAD);
-    match FILES.get(name).filter(|_| is_read) {
-        Some(plain) => file_response(name, plain, &headers),
+    match files.get(name).filter(|_| is_read) {
+        Some(plain) => file_response(files, name, plain, &headers),
         None if is_read && path.is_empty() => {
             (SECURITY_HEADERS, [(header::CONTENT_TYPE, "text/html; charset=utf-8")], NOT_BUILT_PAGE)
                 .into_response()
@@ -118,11 +126,11 @@ fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Response {
 #[utoipa::path(get, path = "/v1/docs", tag = "health", security(()),
     responses((status = 200, description = "The API reference", body = String, content_type = "text/html")))]
 pub(crate) async fn api_reference(headers: HeaderMap) -> Response {
-    serve(Method::GET, Uri::from_static("/"), headers)
+    serve(files().await, Method::GET, Uri::from_static("/"), headers)
 }
 
 /// Responds with 304 if the ETag matches, and otherwise with the file, Brotli-compressed if the browser accepts that.
-fn file_response(name: &str, plain: &File, headers: &HeaderMap) -> Response {
+fn file_response(files: &Files, name: &str, plain: &File, headers: &HeaderMap) -> Response {
     let has = |name: HeaderName, wanted: &str| {
         let values = headers.get_all(name).iter().filter_map(|value| value.to_str().ok());
         values
@@ -144,7 +152,7 @@ fn file_response(name: &str, plain: &File, headers: &HeaderMap) -> Response {
     if has(header::IF_NONE_MATCH, &tag) {
         return (StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response();
     }
-    let compressed = FILES.get(format!("{name}.br").as_str()).filter(|_| has(header::ACCEPT_ENCODING, "br"));
+    let compressed = files.get(format!("{name}.br").as_str()).filter(|_| has(header::ACCEPT_ENCODING, "br"));
     match compressed {
         Some(compressed) => (
             SECURITY_HEADERS,

@@ -90,6 +90,15 @@ pub async fn abandonable<T: Send + 'static>(
     result
 }
 
+/// A value that is built at its first use, which takes long. On a thread of the runtime, that would hold up calls and
+/// the renewal of the node's lease.
+pub async fn built<T: Send + Sync>(cell: &'static OnceLock<T>, build: fn() -> T) -> &'static T {
+    if cell.get().is_none() {
+        drop(tokio::task::spawn_blocking(move || cell.get_or_init(build)).await);
+    }
+    cell.get_or_init(build)
+}
+
 /// How work competes for the CPU.
 #[derive(Debug, Clone, Copy)]
 pub enum Priority {
@@ -206,6 +215,14 @@ mod tests {
         assert!(request.await.is_err());
         open.send(()).unwrap();
         assert_eq!(reports.recv().await, Some(true));
+    }
+
+    #[tokio::test]
+    async fn a_value_is_built_once_and_not_on_the_runtimes_thread() {
+        static BUILDER: OnceLock<std::thread::ThreadId> = OnceLock::new();
+        let builder = *built(&BUILDER, || std::thread::current().id()).await;
+        assert_ne!(builder, std::thread::current().id());
+        assert_eq!(*built(&BUILDER, || unreachable!()).await, builder);
     }
 
     #[tokio::test]

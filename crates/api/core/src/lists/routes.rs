@@ -46,8 +46,8 @@ pub(crate) struct ListRoute {
 
 static ROUTES: OnceLock<BTreeMap<String, ListRoute>> = OnceLock::new();
 
-fn routes() -> &'static BTreeMap<String, ListRoute> {
-    ROUTES.get_or_init(|| list_routes(&serde_json::to_value(crate::openapi::openapi()).unwrap_or_default()))
+fn from_document() -> BTreeMap<String, ListRoute> {
+    list_routes(&serde_json::to_value(crate::openapi::openapi()).unwrap_or_default())
 }
 
 fn is_common(parameter: &str) -> bool {
@@ -60,11 +60,7 @@ pub(super) async fn searched(route: &Route, query: &str) -> Option<&'static List
     if !names.iter().any(|name| is_common(name)) {
         return None;
     }
-    // The first lookup builds the OpenAPI document.
-    let all = match ROUTES.get() {
-        Some(all) => all,
-        None => tokio::task::spawn_blocking(routes).await.unwrap_or_else(|_| routes()),
-    };
+    let all = crate::workers::built(&ROUTES, from_document).await;
     all.get(&route.handler.path).filter(|list| names.iter().any(|name| list.adds(name)))
 }
 
@@ -190,7 +186,7 @@ fn readable_fields<'a>(document: &'a Value, schema: &'a Value) -> Vec<(&'a str, 
 
 /// Adds the common parameters, the CSV response and the fields `total` and `incomplete` to the published document.
 pub fn document(document: &mut Value) {
-    for (path, route) in routes() {
+    for (path, route) in ROUTES.get_or_init(from_document) {
         let operation = document.get_mut("paths").and_then(|paths| paths.get_mut(path)?.get_mut("get"));
         let Some(operation) = operation.and_then(Value::as_object_mut) else { continue };
         if let Value::Array(parameters) = operation.entry("parameters").or_insert_with(|| json!([])) {
