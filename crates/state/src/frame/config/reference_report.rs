@@ -86,11 +86,8 @@ impl<'a> ReferenceReport<'a> {
                     }
                 }
                 ConfigChange::Remove { tenant, kind, key } => {
-                    warnings.extend(cancelled_calls(
-                        before,
-                        tenant,
-                        &Reference { kind: *kind, key: key.clone() },
-                    ));
+                    let removed = Reference { kind: *kind, key: key.clone() };
+                    warnings.extend(cancelled_calls((before, self.state), tenant, &removed));
                     if matches!(
                         kind,
                         Kind::Extension
@@ -126,9 +123,16 @@ impl<'a> ReferenceReport<'a> {
     pub fn dangling(self, tenant: TenantId) -> Vec<Message> {
         let all = self.mentions_in(tenant).into_iter();
         let nowhere = all.filter_map(|mention| self.warning(self.state, tenant, &mention));
-        let groups =
-            self.state.all_of::<RingGroup>(tenant).flat_map(|group| group.warnings(self.state, tenant));
-        nowhere.chain(groups).chain(feature_codes::warnings(self.state, tenant)).collect()
+        let state = self.state;
+        let groups = state.all_of::<RingGroup>(tenant).flat_map(|group| group.warnings(state, tenant));
+        let rotas = state.all_of::<Rota>(tenant).filter_map(|rota| rota.warning(state, tenant));
+        let rooms = state.all_of::<Conference>(tenant).filter_map(|room| room.warning(state, tenant));
+        nowhere
+            .chain(groups)
+            .chain(rotas)
+            .chain(rooms)
+            .chain(feature_codes::warnings(self.state, tenant))
+            .collect()
     }
 
     fn of_put(self, before: &State, owner: &str, resource: &AnyResource) -> Vec<Message> {
@@ -142,6 +146,8 @@ impl<'a> ReferenceReport<'a> {
         }
         let own = match resource {
             AnyResource::RingGroup(group) => group.warnings(self.state, tenant),
+            AnyResource::Rota(rota) => Vec::from_iter(rota.warning(self.state, tenant)),
+            AnyResource::Conference(room) => Vec::from_iter(room.warning(self.state, tenant)),
             AnyResource::Device(device) => device.warnings(self.state),
             _ => Vec::new(),
         };
@@ -259,10 +265,11 @@ fn put_without_domain(draft: &mut State, change: &ConfigChange) {
 }
 
 /// A warning for each scheduled call that is deleted with a resource.
-fn cancelled_calls(before: &State, tenant: &str, removed: &Reference) -> Vec<Message> {
+fn cancelled_calls((before, after): (&State, &State), tenant: &str, removed: &Reference) -> Vec<Message> {
     let Some((id, _)) = before.tenant_by_name(tenant) else { return Vec::new() };
     let (noun, key) = (removed.kind.noun(), &removed.key);
-    let calls = before.referring_to(id, removed).filter(|by| by.kind == Kind::ScheduledCall);
+    let calls =
+        before.referring_to(id, removed).filter(|by| by.kind == Kind::ScheduledCall && !after.has(id, by));
     calls
         .map(|call| {
             message!(

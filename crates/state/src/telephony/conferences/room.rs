@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tandem_callflow::reason;
+use tandem_callflow::{Message, message, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -110,6 +110,13 @@ impl Conference {
     pub fn capacity(&self, common: &crate::config::Common) -> usize {
         let has_all = self.pages && !crate::calls::legacy::predates_scheduled_pages(common);
         (self.members as usize).max(if has_all { self.calls.len() + 1 } else { 0 })
+    }
+
+    /// The warning about a paging group that reaches nobody.
+    pub(crate) fn warning(&self, state: &State, tenant: TenantId) -> Option<Message> {
+        let fault = || message!(empty_group, "has no members, so nobody rings");
+        (self.pages && self.calls.is_empty())
+            .then(|| fault().about(Conference::NOUN, &state.tenant_name(tenant), &self.name))
     }
 
     pub fn is_emergency_page(&self) -> bool {

@@ -12,7 +12,7 @@ use crate::calls::{
     FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, ROTA_TARGET, VOICEMAIL_TARGET, label,
 };
 use crate::config::resource::is_number;
-use crate::config::{Common, Kind, Reference, Resource, ValidationError, check_e164, check_name};
+use crate::config::{Common, Kind, Reference, Resource, Rota, ValidationError, check_e164, check_name};
 use crate::emergency::numbers::check_not_emergency;
 use crate::ids::TenantId;
 use crate::tables::State;
@@ -160,6 +160,27 @@ pub enum RingOverflow {
 }
 
 impl RingOverflow {
+    /// The overflow of the ring group or the rota that this one names.
+    fn next<'a>(&self, common: &'a Common, tenant: TenantId) -> Option<&'a RingOverflow> {
+        match self {
+            RingOverflow::RingGroup(name) => common.find::<RingGroup>(tenant, name)?.overflow.as_ref(),
+            RingOverflow::Rota(name) => common.find::<Rota>(tenant, name)?.overflow.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// A warning if the calls that overflow from this ring group or rota come back to it.
+    pub(super) fn loop_warning(&self, common: &Common, tenant: TenantId) -> Option<Message> {
+        let mut seen = BTreeSet::new();
+        let later = std::iter::successors(self.next(common, tenant), |to| to.next(common, tenant));
+        later.take_while(|to| seen.insert(to.target())).any(|to| to == self).then(|| {
+            message!(
+                overflow_loop,
+                "overflow leads back here, so unanswered calls ring once more and then end"
+            )
+        })
+    }
+
     /// The target as a call dials it.
     pub(crate) fn target(&self) -> String {
         let (prefix, key) = match self {
@@ -211,19 +232,9 @@ impl RingGroup {
 
     /// The warnings about a group that rings nobody, or whose overflow leads back to it.
     pub(crate) fn warnings(&self, common: &Common, tenant: TenantId) -> Vec<Message> {
-        let mut seen = BTreeSet::new();
-        let later =
-            std::iter::successors(self.next_group(common, tenant), |group| group.next_group(common, tenant));
-        let is_loop =
-            later.take_while(|group| seen.insert(group.name.clone())).any(|group| group.name == self.name);
         let faults = [
             self.members.is_empty().then(|| message!(empty_group, "has no members, so nobody rings")),
-            is_loop.then(|| {
-                message!(
-                    overflow_loop,
-                    "overflow leads back to this group, so unanswered calls ring it once more and then end"
-                )
-            }),
+            RingOverflow::RingGroup(self.name.clone()).loop_warning(common, tenant),
         ];
         let owner = common.tenant_name(tenant);
         faults.into_iter().flatten().map(|fault| fault.about("ring group", &owner, &self.name)).collect()
@@ -247,11 +258,6 @@ impl RingGroup {
             }
             _ => Ok(()),
         }
-    }
-
-    fn next_group<'a>(&self, common: &'a Common, tenant: TenantId) -> Option<&'a RingGroup> {
-        let Some(RingOverflow::RingGroup(name)) = &self.overflow else { return None };
-        common.find::<RingGroup>(tenant, name)
     }
 
     fn check_member(&self, member: &RingGroupMember) -> Result<(), ValidationError> {

@@ -8,7 +8,7 @@ use jiff::civil::DateTime;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tandem_callflow::step::Schedule;
-use tandem_callflow::{Span, reason};
+use tandem_callflow::{Message, Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -168,6 +168,12 @@ impl Rota {
     /// The name that people see.
     pub fn title(&self) -> &str {
         if self.display_name.is_empty() { &self.name } else { &self.display_name }
+    }
+
+    /// The warning about a rota whose overflow leads back to it.
+    pub(crate) fn warning(&self, common: &Common, tenant: TenantId) -> Option<Message> {
+        let fault = RingOverflow::Rota(self.name.clone()).loop_warning(common, tenant)?;
+        Some(fault.about(Rota::NOUN, &common.tenant_name(tenant), &self.name))
     }
 
     /// The position of the member whose turn it is. The turns also run backwards from `starts`.

@@ -119,6 +119,37 @@ fn a_scheduled_call_that_is_deleted_with_its_target_is_named() {
 }
 
 #[test]
+fn a_scheduled_call_that_passes_to_a_successor_is_not_reported_as_deleted() {
+    let mut state = started();
+    let call = |by: &str| put::<ScheduledCall>(json!({"id": "crm", "calls": "101", "by": by}));
+    change(&mut state, &[call("102")]);
+    let warnings = change(&mut state, &[call("101"), ConfigChange::remove::<Extension>("acme", "102")]);
+    assert_eq!(warnings, [""; 0]);
+}
+
+#[test]
+fn a_rota_that_overflows_to_itself_and_a_paging_group_without_phones_get_a_warning() {
+    let rota = |overflow| put::<Rota>(json!({"name": "duty", "members": ["101"], "overflow": overflow}));
+    let group =
+        put::<RingGroup>(json!({"name": "all", "members": [{"to": "101"}], "overflow": {"rota": "duty"}}));
+    for (changes, warned) in [
+        (vec![rota(json!({"rota": "duty"}))], vec!["rota acme/duty"]),
+        (
+            vec![rota(json!({"ring_group": "all"})), group.clone()],
+            vec!["ring group acme/all", "rota acme/duty"],
+        ),
+        (vec![rota(json!({"extension": "102"})), group], vec![]),
+        (vec![put::<Conference>(json!({"name": "hall", "pages": true}))], vec!["room acme/hall"]),
+        (vec![put::<Conference>(json!({"name": "board"}))], vec![]),
+    ] {
+        let mut state = started().at_version(crate::tables::NEWEST_APPLY_VERSION);
+        let warnings = change(&mut state, &changes);
+        assert_eq!(Vec::from_iter(warnings.iter().filter_map(|text| text.split(':').next())), warned);
+        assert_eq!(report(&state).dangling(ACME).len(), warned.len());
+    }
+}
+
+#[test]
 fn a_refused_removal_names_every_reference() {
     let mut state = started();
     let queue = |number| put::<Queue>(json!({"name": format!("q{number}"), "agents": ["102"]}));
