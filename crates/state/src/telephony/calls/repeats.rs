@@ -83,11 +83,13 @@ impl ScheduledCall {
     }
 }
 
-/// A timetable must not vanish with its prompt or its holiday list. Only an extension's own calls go with it.
+/// A timetable must not vanish with its prompt or its holiday list, or lose its paging group. Only an extension's own calls go with it.
 pub(super) fn removal_blocker(state: &State, tenant: TenantId, kind: Kind, key: &str) -> Option<String> {
     let own = Reference { kind, key: key.to_owned() };
     let calls = state.referring_to(tenant, &own).filter(|by| by.kind == Kind::ScheduledCall);
-    let mut calls = calls.filter_map(|by| state.find::<ScheduledCall>(tenant, &by.key));
+    let pages = state.all_of::<ScheduledCall>(tenant).take_while(|_| kind == Kind::Number);
+    let pages = pages.filter(|one| one.calls == key && super::paging::group_of(state, tenant, one).is_some());
+    let mut calls = calls.filter_map(|by| state.find::<ScheduledCall>(tenant, &by.key)).chain(pages);
     let lasting = calls.find(|one| one.repeats.is_some() && (kind != Kind::Extension || one.calls != key))?;
     Some(format!("is used by the repeating call {}", lasting.id))
 }

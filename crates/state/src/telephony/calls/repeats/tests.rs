@@ -119,6 +119,8 @@ fn a_timetable_keeps_what_it_needs_from_being_deleted() {
         (Kind::HolidayList, "breaks", true),
         (Kind::Extension, "101", true),
         (Kind::Extension, "102", false),
+        (Kind::Number, "803", true),
+        (Kind::Number, "804", false),
     ] {
         assert_eq!(removal_blocker(&state, ACME, kind, key).is_some(), is_kept, "{key}");
     }
