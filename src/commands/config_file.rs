@@ -68,11 +68,10 @@ fn print_deletions(planned: &Applied) {
 
 pub(super) async fn export(client: Client, with_secrets: bool, format: Option<Format>) -> anyhow::Result<()> {
     let config: ApplyFile = client.get("/v1/config", &[("with_secrets", bool_param(with_secrets))]).await?;
-    if config.rate_decks.as_ref().is_some_and(|decks| !decks.is_empty()) {
-        progress(
-            "an export omits imported rates, fraud blocks and ledgers; to move a cluster, use `tandem backup`",
-        );
-    }
+    progress(
+        "an export omits imported rates, fraud blocks, ledgers, and scheduled and repeating calls; \
+        to move a cluster, use `tandem backup`",
+    );
     print(&match format {
         Some(Format::Json) => json(&config)?,
         Some(Format::Yaml | Format::Table) | None => yaml(&config)?,
