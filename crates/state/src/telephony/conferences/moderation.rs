@@ -10,7 +10,7 @@ use crate::bounds::invalid;
 use crate::calls::lifecycle::call_info;
 use crate::calls::{Call, Calls, StepKind};
 use crate::conferences::{ConferenceChange, Conferences, ParticipantRecord, legacy};
-use crate::config::{Common, Conference, ScheduledCall, ScheduledTarget};
+use crate::config::{Common, Conference, Page, ScheduledCall, ScheduledTarget};
 use crate::event::{ConferenceEvent, ConferenceEventKind, EventKind};
 use crate::ids::*;
 use crate::nodes::Nodes;
@@ -191,7 +191,11 @@ impl Conferences {
         };
         let is_own =
             |other: &Call| common.extension(call.tenant, &calls.party_in_flow(other).number).is_some();
-        let is_over = pages && !participant.muted;
+        let scheduled = common.find::<ScheduledCall>(call.tenant, &call.scheduled_call);
+        // The speaker must not go on when an emergency page has taken the last listener.
+        let is_silenced = scheduled.is_some_and(|one| one.page == Some(Page::Preempted))
+            && others().all(|(_, other)| !other.muted);
+        let is_over = pages && (!participant.muted || is_silenced);
         // PSTN legs that Tandem originated cost money, so they end when the tenant's last extension leaves.
         let is_left_alone = !others().any(|(other, _)| is_own(other));
         let must_leave = |other: &Call| is_over || is_left_alone && is_originated(common, other);
