@@ -1,10 +1,10 @@
 //! The timeline of an interaction: its stored decisions, merged with the attempts and carriers in its CDRs.
 
 use serde::{Deserialize, Serialize};
-use tandem_cluster::archive::{decisions, is_answered_locally, is_consultation};
+use tandem_cluster::archive::{decisions, is_accepted_outbound, is_answered_locally, is_consultation};
 use tandem_state::calls::{Decision, DecisionKind, ROTA_TARGET};
 use tandem_state::privacy::Person;
-use tandem_state::{CarrierResponse, Cdr, ClusterTime};
+use tandem_state::{CallDirection, CarrierResponse, Cdr, ClusterTime};
 use utoipa::ToSchema;
 
 use super::interaction::Visible;
@@ -53,7 +53,12 @@ pub fn timeline(visible: Visible<'_>, is_operator: bool) -> Vec<TimelineEntryVie
             // The entry `consulted` stands for this attempt.
             continue;
         }
-        let result = if cdr.answer.is_some() { "answered".to_owned() } else { variant_name(cdr.cause) };
+        let is_taken = if cdr.direction == CallDirection::Outbound {
+            is_accepted_outbound(cdr)
+        } else {
+            cdr.answer.is_some()
+        };
+        let result = if is_taken { "answered".to_owned() } else { variant_name(cdr.cause) };
         entries.push(entry(cdr.start, "attempt", ["", "", &cdr.to.number, &result]));
         let carriers = cdr.carriers.iter().filter(|one| is_operator || one.trunk == cdr.trunk);
         entries.extend(carriers.map(|one| carrier(cdr, one)));
