@@ -248,11 +248,13 @@ impl Call {
         let did = is_inbound.then(|| super::dialled_did(setup.trunk_line.as_deref(), &setup.invite));
         let mut timeline = Timeline::of_dialled(&did.unwrap_or_default());
         timeline.note_account_code(&account_code);
-        let uri = Uri::parse(setup.invite.request_uri())
-            .ok()
-            .filter(|_| setup.direction == CallDirection::Outbound);
-        if let Some(digits) = uri.and_then(|uri| uri.number()) {
-            timeline.note_digits(crate::routing::without_hash(&digits), &setup.to.number);
+        if let Some(digits) = Uri::parse(setup.invite.request_uri()).ok().and_then(|uri| uri.number()) {
+            let digits = crate::routing::without_hash(&digits);
+            match setup.direction {
+                CallDirection::Outbound => timeline.note_digits(digits, &setup.to.number),
+                CallDirection::Internal => timeline.note_internal_number(digits, &setup.to.number),
+                CallDirection::Inbound => {}
+            }
         }
         let info = CallInfo {
             id: setup.id,

@@ -163,7 +163,8 @@ pub struct Timeline {
     #[n(120)]
     account_code: String,
     /// The form in which a user has dialled an external number, such as `90XXXXXXXXXX`. Each `X` stands for one of the
-    /// last digits of the call's `to`, so an erasure finds no number here.
+    /// last digits of the call's `to`, so an erasure finds no number here. Without an `X`, it is the internal number
+    /// that has led to the extension `to`.
     #[n(121, since = 7)]
     dialled_as: String,
 }
@@ -196,11 +197,22 @@ impl Timeline {
         }
     }
 
+    /// Notes the internal number that has led a user's call to the extension `to`.
+    pub fn note_internal_number(&mut self, digits: &str, to: &str) {
+        if digits != to && digits.len() <= DIALLED_PREFIX_MAX && digits.bytes().all(|b| b.is_ascii_digit()) {
+            digits.clone_into(&mut self.dialled_as);
+        }
+    }
+
     /// The digits that a user has dialled for `to`. Without a note of them, it is `to` itself.
     pub fn digits_for(&self, to: &str) -> String {
         let prefix = self.dialled_as.trim_end_matches('X');
         let kept = self.dialled_as.len() - prefix.len();
-        let rest = to.len().checked_sub(kept).and_then(|start| to.get(start..)).filter(|_| kept > 0);
+        let rest = to
+            .len()
+            .checked_sub(kept)
+            .and_then(|start| to.get(start..))
+            .filter(|_| !self.dialled_as.is_empty());
         rest.map_or_else(|| to.to_owned(), |rest| format!("{prefix}{rest}"))
     }
 
