@@ -135,6 +135,11 @@ impl Switch {
         impact::of_change(&self.handles.client.env.context(before), change, cdrs, is_over)
     }
 
+    /// The first destinations that a change puts below cost.
+    pub fn new_losses(&self, before: &State, change: &impact::Change<'_>) -> Vec<Loss> {
+        impact::new_losses(&self.handles.client.env.context(before), change)
+    }
+
     /// Visits the destinations that are sold below cost at a time, while `visit` returns true.
     pub fn visit_losses(
         &self,

@@ -1,13 +1,13 @@
 //! The text of a change's effect, for the dry runs of several commands.
 
-use tandem_api::views::{AffectedCallView, CallFateView, ImpactView, TenantImpactView};
+use tandem_api::views::{AffectedCallView, BelowCostView, CallFateView, ImpactView, TenantImpactView};
 
 use crate::output::{escape_controls, table};
 
 const TENANTS_SHOWN_MAX: usize = 20;
 const CALLS_SHOWN_MAX: usize = 10;
 
-/// The summary, the tenants, the first calls and the notes.
+/// The summary, the tenants, the first calls, the new losses and the notes.
 pub(super) fn lines(impact: &ImpactView) -> Vec<String> {
     let mut text = summary(impact) + "\n";
     if !impact.tenants.is_empty() {
@@ -15,6 +15,10 @@ pub(super) fn lines(impact: &ImpactView) -> Vec<String> {
         text += &table(head, impact.tenants.iter().take(TENANTS_SHOWN_MAX).map(tenant_row));
         let head = ["START", "TENANT", "FROM", "TO", "BEFORE", "AFTER"];
         text += &table(head, impact.calls.iter().take(CALLS_SHOWN_MAX).map(call_row));
+    }
+    if !impact.below_cost.is_empty() {
+        let head = ["BELOW COST", "DECK", "PRICE", "TRUNK", "COST", "CUSTOMERS", "CALLS"];
+        text += &table(head, impact.below_cost.iter().map(loss_row));
     }
     text.lines().map(str::to_owned).chain(impact.notes.iter().map(|note| format!("note: {note}"))).collect()
 }
@@ -56,6 +60,18 @@ fn tenant_row(one: &TenantImpactView) -> [String; 7] {
         repriced,
         amount(&one.revenue_change),
         amount(&one.margin_change),
+    ]
+}
+
+fn loss_row(one: &BelowCostView) -> [String; 7] {
+    [
+        one.prefix.clone(),
+        one.deck.clone(),
+        format!("{} {}", one.currency, one.price.per_minute),
+        one.trunk.clone(),
+        format!("{} {}", one.cost_currency, one.cost.per_minute),
+        one.tenant_count.to_string(),
+        if one.refused { "refused" } else { "allowed" }.to_owned(),
     ]
 }
 

@@ -14,13 +14,16 @@ use tandem_state::{ClusterTime, State, TenantId, message};
 const TENANTS_NAMED_MAX: usize = 10;
 
 pub(super) fn of_trial(switch: &Switch, trial: Trial<'_>) -> ImpactView {
-    let Trial { before, after, rates, at, viewer, cdrs, is_over } = trial;
+    let Trial { before, after, rates, at, viewer, cdrs, is_of_provider, is_over } = trial;
     let seller = match viewer {
         Viewer::Operator => Seller::Provider,
         Viewer::Reseller => Seller::Reseller,
         Viewer::Tenant => Seller::Nobody,
     };
-    let impact = switch.impact(before, &Change { after, rates, at, seller }, cdrs, is_over);
+    let change = Change { after, rates, at, seller };
+    let has_losses = is_of_provider && seller == Seller::Provider;
+    let losses = if has_losses { switch.new_losses(before, &change) } else { Vec::new() };
+    let impact = switch.impact(before, &change, cdrs, is_over);
     let has_money = seller != Seller::Nobody;
     let mut tenants: Vec<TenantImpactView> =
         impact.tenants.iter().map(|(id, sums)| tenant_view(before, *id, sums, has_money)).collect();
@@ -32,6 +35,7 @@ pub(super) fn of_trial(switch: &Switch, trial: Trial<'_>) -> ImpactView {
         rerouted: sum(|one| one.rerouted),
         admitted: sum(|one| one.admitted),
         repriced: sum(|one| one.repriced),
+        below_cost: losses.into_iter().map(loss_view).collect(),
         ..ImpactView::default()
     };
     if has_money {
@@ -135,23 +139,26 @@ fn fate_view(fate: Fate) -> CallFateView {
 pub(super) fn below_cost(switch: &Switch, view: &State, at: ClusterTime, limit: usize) -> Vec<BelowCostView> {
     let mut rows = Vec::new();
     switch.visit_losses(view, at, &mut |loss| {
-        let Loss { deck, prefix, price, currency, trunk, cost, cost_currency, mut tenants, is_refused } =
-            loss;
-        let (tenant_count, refused) = (tenants.len(), is_refused);
-        tenants.truncate(TENANTS_NAMED_MAX);
-        rows.push(BelowCostView {
-            deck,
-            prefix,
-            price,
-            currency,
-            trunk,
-            cost,
-            cost_currency,
-            tenant_count,
-            tenants,
-            refused,
-        });
+        rows.push(loss_view(loss));
         rows.len() < limit
     });
     rows
+}
+
+fn loss_view(loss: Loss) -> BelowCostView {
+    let Loss { deck, prefix, price, currency, trunk, cost, cost_currency, mut tenants, is_refused } = loss;
+    let (tenant_count, refused) = (tenants.len(), is_refused);
+    tenants.truncate(TENANTS_NAMED_MAX);
+    BelowCostView {
+        deck,
+        prefix,
+        price,
+        currency,
+        trunk,
+        cost,
+        cost_currency,
+        tenant_count,
+        tenants,
+        refused,
+    }
 }

@@ -44,6 +44,8 @@ pub struct Trial<'a> {
     pub at: ClusterTime,
     pub viewer: Viewer,
     pub cdrs: &'a mut dyn Iterator<Item = Cdr>,
+    /// Whether one of the provider's own resources changes.
+    pub is_of_provider: bool,
     /// Whether the replay must stop.
     pub is_over: &'a dyn Fn() -> bool,
 }
@@ -107,6 +109,7 @@ impl Draft {
     ) -> Result<ImpactView, Problem> {
         let (before, now) = (&*session.view, api.cluster.now());
         let all = || before.index().by_name.values().copied().collect();
+        let is_of_provider = self.tenants.is_none();
         let mut tenants: BTreeSet<TenantId> = self.tenants.unwrap_or_else(all);
         tenants.retain(|tenant| session.can_see_tenant(*tenant));
         let (archive, failure) = (api.cluster.archive(), Cell::new(None));
@@ -138,6 +141,7 @@ impl Draft {
             at,
             viewer,
             cdrs: &mut cdrs,
+            is_of_provider,
             is_over: &is_over,
         };
         let impact = api.switch.impact(trial);

@@ -7,19 +7,21 @@ mod stand_in;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tandem_state::billing::money::Money;
 use tandem_state::{Cause, Cdr, ClusterTime, FileHash, State, TenantId};
 
 use super::explain::CallDestination;
 use super::rating::LoadedRates;
+use super::rating::below_cost::{Loss, visit_losses};
 use crate::context::NodeContext;
+use crate::machine::Now;
 pub use past_call::{PastCall, WINDOW_MS};
 use replay::{Replay, Replayed};
 use stand_in::StandIn;
 
-/// The most calls that are listed for each kind of effect.
+/// The most calls that are listed for each kind of effect, and the most losses.
 const LISTED_MAX: usize = 100;
 
 /// The seller whose revenue and margin count.
@@ -122,6 +124,23 @@ pub fn of_change(
         }
     }
     Impact { calls: listed.into_values().flat_map(|calls| calls.into_iter().rev()).collect(), ..impact }
+}
+
+/// The first destinations that the change puts below cost, whether or not anybody has called them.
+pub fn new_losses(ctx: &NodeContext<'_>, change: &Change<'_>) -> Vec<Loss> {
+    let local = StandIn { node: ctx.local, rates: change.rates };
+    let before = NodeContext { local: &local, now: Now { cluster: change.at, ..ctx.now }, ..*ctx };
+    let key = |loss: &Loss| (loss.deck.clone(), loss.prefix.clone(), loss.tenants.first().cloned());
+    let (mut known, mut new) = (BTreeSet::new(), Vec::new());
+    visit_losses(&before, &mut |loss| {
+        known.insert(key(&loss));
+        true
+    });
+    visit_losses(&NodeContext { view: change.after, ..before }, &mut |loss| {
+        new.extend((!known.contains(&key(&loss))).then_some(loss));
+        new.len() < LISTED_MAX
+    });
+    new
 }
 
 impl Impact {

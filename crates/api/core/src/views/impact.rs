@@ -33,6 +33,10 @@ pub struct ImpactView {
     pub tenants: Vec<TenantImpactView>,
     /// Calls. Up to 100 affected calls for each effect.
     pub calls: Vec<AffectedCallView>,
+    /// Below cost. Up to 100 destinations that the change puts below cost, also those that nobody has called. Only
+    /// operators get it. Omitted if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub below_cost: Vec<BelowCostView>,
     /// Notes. The limits of this result. Example: `["only the latest 100000 CDRs were read"]`.
     pub notes: Vec<String>,
     /// Note messages. `notes`, each with its code and parameters.

@@ -175,6 +175,35 @@ fn a_call_that_rang_out_meets_the_step_behind_it_and_an_unknown_choice_is_counte
 }
 
 #[test]
+fn a_call_to_an_internal_number_follows_the_number_and_not_its_former_extension() {
+    let number = |to: &str| vec![put::<Number>("acme", json!({"number": "500", "to": {"extension": to}}))];
+    let (node, before) = (Node::default(), changed(&provider(), number("102")));
+    let calls = [("500", 10), ("102", 11)].map(|(digits, hour)| {
+        let mut timeline = Timeline::default();
+        timeline.note_internal_number(digits, "102");
+        cdr(CallDirection::Internal, ("101", "102"), hour * HOUR, timeline)
+    });
+    let after = &changed(&before, number("101"));
+    let change = Change { after, rates: &[], at: ClusterTime(NOW), seller: Seller::Nobody };
+    let impact = of_change(&node.context(&before, NOW), &change, &mut calls.into_iter(), &|| false);
+    assert_eq!(Vec::from_iter(impact.calls.iter().map(|one| &*one.call.dialled)), ["500"]);
+}
+
+#[test]
+fn a_change_names_the_destinations_that_it_puts_below_cost_although_nobody_has_called_them() {
+    let costs = |prefixes: &[&str]| {
+        let dear = prefixes.iter().map(|prefix| json!({"prefix": prefix, "per_minute": "0.09"}));
+        let rates = Vec::from_iter(dear.chain([json!({"prefix": "+44", "per_minute": "0.01"})]));
+        vec![put::<RateDeck>("", json!({"name": "a", "currency": "GBP", "rates": rates}))]
+    };
+    let (node, before) = (Node::default(), changed(&provider(), costs(&["+447"])));
+    let after = &changed(&before, costs(&["+447", "+448"]));
+    let change = Change { after, rates: &[], at: ClusterTime(NOW), seller: Seller::Provider };
+    let losses = new_losses(&node.context(&before, NOW), &change);
+    assert_eq!(Vec::from_iter(losses.iter().map(|loss| &*loss.prefix)), ["+448"]);
+}
+
+#[test]
 fn a_tenant_learns_neither_money_nor_trunks() {
     let calls = [outbound(10 * HOUR)];
     let cheaper =
