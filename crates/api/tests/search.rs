@@ -35,6 +35,7 @@ async fn search_finds_numbers_and_macs_as_typed_and_only_what_the_role_may_read(
     let node = Node::with_tenants().await;
     let acme = json!({"name": "acme", "numbers": [{"number": "+442079460123", "to": {"extension": "101"}}],
         "devices": [{"mac": "001565aabbcc", "vendor": "yealink", "model": "t54w"}],
+        "rotas": [{"name": "duty", "display_name": "Night vet", "members": ["101"]}],
         "users": [{"email": "ann@acme.example", "role": "tenant_admin"}]});
     let trunk = json!({"name": "annex", "proxy": "sip:127.0.0.9"});
     apply(&node, json!({"tenants": [acme], "trunks": [trunk]})).await;
@@ -55,6 +56,7 @@ async fn search_finds_numbers_and_macs_as_typed_and_only_what_the_role_may_read(
         assert!(search(&node, user, term).await.is_empty(), "{term}");
         assert!(search(&node, other_tenant, term).await.is_empty(), "{term}");
     }
+    assert_eq!(search(&node, admin, "night").await, ["rota acme duty"]);
     assert_eq!(search(&node, operator, "globex").await, ["tenant globex globex"]);
     assert!(search(&node, admin, "globex").await.is_empty());
     assert!(search(&node, operator, " ").await.is_empty());

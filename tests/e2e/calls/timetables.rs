@@ -81,6 +81,34 @@ fn a_rota_escalates_from_the_person_on_call_and_the_calls_note_outlasts_its_node
 }
 
 #[test]
+fn a_program_originates_and_transfers_to_a_rota() {
+    let demo = Demo::start();
+    let ([a, _, c], [mut ann, mut ben, mut carla]) = phones(&demo, [1, 2, 3]);
+    put(&demo, "rotas/duty", &json!({"members": [c.number]}));
+    let post = |path: &str, body: Value| {
+        let path = format!("/v1/tenants/acme/calls{path}");
+        let (status, text) = demo.request(1, "POST", &path, &body.to_string()).expect("an answer");
+        assert!((200..300).contains(&status), "{text}");
+    };
+    post("", json!({"from": a.number, "rota": "duty"}));
+    let first = answer_next_call(&mut ann);
+    let mut second = answer_next_call(&mut carla);
+    carla.hang_up(&mut second);
+    ann.await_bye(&first);
+    demo.await_no_calls(&a);
+
+    let mut out = ben.call(&a.number);
+    let taken = answer_next_call(&mut ann);
+    ben.expect(&mut out, 200);
+    let is_answered = |call: &Value| call["state"] == "answered";
+    let call =
+        eventually(SOON, "the call", || demo.items(1, "/v1/tenants/acme/calls").pop().filter(is_answered));
+    post(&format!("/{}/transfer", call["id"].as_str().expect("an ID")), json!({"rota": "duty"}));
+    answer_next_call(&mut carla);
+    ann.await_bye(&taken);
+}
+
+#[test]
 fn a_bell_rings_at_its_time_on_every_phone_although_the_leader_is_lost() {
     let demo = Demo::start();
     let leader = demo.leader(1).expect("a leader");
@@ -131,6 +159,7 @@ fn a_recorded_emergency_page_passes_dnd_and_ends_another_page() {
     let mut alarm = head.call("804");
     head.expect(&mut alarm, 200);
     class.await_bye(&listening);
+    office.await_bye(&page);
     let (first, second) = (auto_answer(&mut quiet, SOON), auto_answer(&mut class, SOON));
     head.await_bye(&alarm);
     quiet.await_bye(&first);

@@ -17,8 +17,8 @@ use tandem_api_core::views::{SearchKind, SearchResultView};
 use tandem_api_core::workers::blocking;
 use tandem_state::commerce::{ORDER_REFERENCES, Records, order_reference};
 use tandem_state::config::{
-    Callflow, Conference, Device, Extension, Number, NumberTarget, Queue, ResourceTable, RingGroup, Tenant,
-    Trunk, User, UserRole,
+    Callflow, Conference, Device, Extension, Number, NumberTarget, Queue, ResourceTable, RingGroup, Rota,
+    Tenant, Trunk, User, UserRole,
 };
 use tandem_state::{Cdr, State, TenantId};
 use utoipa::IntoParams;
@@ -140,6 +140,7 @@ impl Search {
             self.named(SearchKind::Flow, Callflow::label),
             self.named(SearchKind::Queue, Queue::label),
             self.named(SearchKind::RingGroup, group_label),
+            self.named(SearchKind::Rota, Rota::title),
             self.named(SearchKind::Room, Conference::label),
         ];
         found.concat()
@@ -235,9 +236,7 @@ pub(super) fn target_label(view: &State, tenant: TenantId, target: &NumberTarget
         NumberTarget::Flow(name) => ("call flow", name, view.find(tenant, name).map(Callflow::label)),
         NumberTarget::Queue(name) => ("queue", name, view.find(tenant, name).map(Queue::label)),
         NumberTarget::RingGroup(name) => ("ring group", name, view.find(tenant, name).map(group_label)),
-        NumberTarget::Rota(name) => {
-            ("rota", name, view.find(tenant, name).map(tandem_state::config::Rota::title))
-        }
+        NumberTarget::Rota(name) => ("rota", name, view.find(tenant, name).map(Rota::title)),
         NumberTarget::Room(name) => ("conference", name, view.find(tenant, name).map(Conference::label)),
     };
     format!("{noun} {}", label.unwrap_or(name))

@@ -17,6 +17,7 @@ pub enum SearchKind {
     Flow,
     Queue,
     RingGroup,
+    Rota,
     Room,
     Order,
     PortOrder,

@@ -10,9 +10,9 @@ use tandem_api_core::problem::Problem;
 use tandem_api_core::session::Session;
 use tandem_callflow::reason;
 use tandem_state::calls::{
-    DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, VOICEMAIL_TARGET,
+    DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, ROTA_TARGET, VOICEMAIL_TARGET,
 };
-use tandem_state::config::{Callflow, CodeTable, Conference, Number, Queue, ResourceTable, RingGroup};
+use tandem_state::config::{Callflow, CodeTable, Conference, Number, Queue, ResourceTable, RingGroup, Rota};
 use tandem_state::numbers::dial_plan::leads_out;
 use tandem_state::{State, TenantId, message};
 use utoipa::ToSchema;
@@ -72,7 +72,7 @@ pub(super) struct DtmfBody {
     pub(super) party: Option<String>,
 }
 
-/// A transfer. Give exactly one of `to`, `ring_group`, `queue`, `flow`, `room`, `voicemail` and `consultation`.
+/// A transfer. Give exactly one of `to`, `ring_group`, `rota`, `queue`, `flow`, `room`, `voicemail` and `consultation`.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = CallTransferRequest)]
@@ -81,6 +81,8 @@ pub(super) struct TransferBody {
     pub(super) to: Option<String>,
     /// Ring group. The name of a ring group. Example: `"front"`.
     pub(super) ring_group: Option<String>,
+    /// Rota. The name of an on-call rota. Example: `"on-call"`.
+    pub(super) rota: Option<String>,
     /// Queue. The name of a queue. Example: `"support"`.
     pub(super) queue: Option<String>,
     /// Call flow. The name of a call flow. Example: `"main-menu"`.
@@ -126,12 +128,13 @@ impl DtmfBody {
 }
 
 const ONE_TARGET: &str =
-    "give exactly one of `to`, `ring_group`, `queue`, `flow`, `room`, `voicemail` and `consultation`";
+    "give exactly one of `to`, `ring_group`, `rota`, `queue`, `flow`, `room`, `voicemail` and `consultation`";
 
 impl TransferBody {
     /// The consultation call's ID, if the transfer is an attended one.
     pub(super) fn consultation(&self) -> Result<Option<&str>, Problem> {
-        let blind = [&self.to, &self.ring_group, &self.queue, &self.flow, &self.room, &self.voicemail];
+        let blind =
+            [&self.to, &self.ring_group, &self.rota, &self.queue, &self.flow, &self.room, &self.voicemail];
         if self.consultation.is_some() && blind.iter().any(|target| target.is_some()) {
             return Err(Problem::invalid("to", ONE_TARGET));
         }
@@ -143,6 +146,7 @@ impl TransferBody {
         let given = [
             self.to.as_deref().map(|number| dialled(view, tenant, "to", number)),
             named::<RingGroup>(view, tenant, ("ring_group", RING_GROUP_TARGET), self.ring_group.as_deref()),
+            named::<Rota>(view, tenant, ("rota", ROTA_TARGET), self.rota.as_deref()),
             named::<Queue>(view, tenant, ("queue", QUEUE_TARGET), self.queue.as_deref()),
             named::<Callflow>(view, tenant, ("flow", FLOW_TARGET), self.flow.as_deref()),
             named::<Conference>(view, tenant, ("room", ROOM_TARGET), self.room.as_deref()),

@@ -16,7 +16,7 @@ use tandem_api_core::views::OriginatedCallView;
 use tandem_callflow::reason;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{
-    Callflow, Conference, ConfigChange, Queue, ResourceEnv, RingGroup, ScheduledCall, ScheduledTarget,
+    Callflow, Conference, ConfigChange, Queue, ResourceEnv, RingGroup, Rota, ScheduledCall, ScheduledTarget,
     UserRole,
 };
 use tandem_state::{Command, InteractionId, State, TenantId, message};
@@ -32,7 +32,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(originate), Access::USER, BodyLimit::JSON, ListKind::No);
 }
 
-/// A call to originate. Give exactly one of `to`, `ring_group`, `queue`, `flow` and `room`.
+/// A call to originate. Give exactly one of `to`, `ring_group`, `rota`, `queue`, `flow` and `room`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = OriginateRequest)]
@@ -43,6 +43,8 @@ pub(super) struct OriginateBody {
     to: Option<String>,
     /// Ring group. The ring group that the first party is connected to on answer. Example: `"front"`.
     ring_group: Option<String>,
+    /// Rota. The on-call rota that the first party is connected to on answer. Example: `"on-call"`.
+    rota: Option<String>,
     /// Queue. The queue that the first party joins on answer. Example: `"support"`.
     queue: Option<String>,
     /// Call flow. The call flow that the first party enters on answer. Example: `"main-menu"`.
@@ -173,6 +175,7 @@ impl OriginateBody {
                 named::<RingGroup>(view, tenant, ("ring_group", ""), self.ring_group.as_deref()),
                 ScheduledTarget::RingGroup,
             ),
+            as_target(named::<Rota>(view, tenant, ("rota", ""), self.rota.as_deref()), ScheduledTarget::Rota),
             as_target(
                 named::<Queue>(view, tenant, ("queue", ""), self.queue.as_deref()),
                 ScheduledTarget::Queue,
@@ -186,6 +189,6 @@ impl OriginateBody {
                 ScheduledTarget::Room,
             ),
         ];
-        only_one(given, "give exactly one of `to`, `ring_group`, `queue`, `flow` and `room`")
+        only_one(given, "give exactly one of `to`, `ring_group`, `rota`, `queue`, `flow` and `room`")
     }
 }

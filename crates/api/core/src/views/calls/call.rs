@@ -134,7 +134,7 @@ pub struct LegView {
 pub struct MoveView {
     /// Kind. `transfer` or `handover`. Example: `"transfer"`.
     pub kind: String,
-    /// Target. The number that a transfer dials, or a name after `ring_group:`, `queue:`, `flow:`, `room:` or
+    /// Target. The number that a transfer dials, or a name after `ring_group:`, `rota:`, `queue:`, `flow:`, `room:` or
     /// `voicemail:`. `null` for a handover. Example: `"queue:support"`.
     pub target: Option<String>,
     /// State. `ringing`, `done` or `failed`. Example: `"failed"`.
