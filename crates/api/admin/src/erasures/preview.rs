@@ -19,7 +19,8 @@ use tandem_state::State;
 use tandem_state::archive::Stream;
 use tandem_state::bundles::BundleKind;
 use tandem_state::config::{
-    Callflow, Device, Extension, KeyProfile, Number, ResourceTable, RingGroup, SharedMailbox, Tenant,
+    Callflow, Conference, Device, Extension, KeyProfile, Number, Queue, ResourceTable, RingGroup, Rota,
+    SharedMailbox, Tenant,
 };
 use tandem_state::privacy::Person;
 
@@ -70,6 +71,9 @@ fn of_state(view: &State, person: &Person) -> PersonalDataView {
         naming::<Number>(view, person),
         naming::<Tenant>(view, person),
         naming::<RingGroup>(view, person),
+        naming::<Rota>(view, person),
+        naming::<Queue>(view, person),
+        naming::<Conference>(view, person),
         naming::<SharedMailbox>(view, person),
         naming::<Device>(view, person),
         naming::<KeyProfile>(view, person),
