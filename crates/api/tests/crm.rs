@@ -87,6 +87,25 @@ async fn an_import_is_previewed_merged_and_exported() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_user_adds_contacts_and_numbers_but_renames_no_caller() {
+    let node = Node::with_tenants().await;
+    let user = json!({"tenant": "acme", "role": "user", "extension": "101"});
+    let user = node.send("POST", "/v1/tokens", &node.operator, user).await.field("token");
+    let add = async |tenant: &str, name: &str, number: &str| {
+        let contact = json!({"id": "dana", "name": name, "numbers": [{"number": number}]});
+        node.send("POST", &format!("/v1/tenants/{tenant}/contacts"), &user, contact).await
+    };
+    assert_eq!(add("acme", " Dana ", "+44 7700 900123").await.field("id"), "dana");
+    assert_eq!(add("acme", "dana", "+442079460321").await.body["numbers"][1]["number"], "+442079460321");
+    assert_eq!(add("acme", "Eve", "+442079460999").await.field("id"), "eve");
+    add("acme", "Aaron", "+447700900123").await.assert_problem(409, "as Dana");
+    add("acme", "Dana", "call me").await.assert_problem(422, "no phone number");
+    assert_eq!(add("globex", "Dana", "+447700900123").await.status, 404);
+    assert_eq!(node.get("/v1/tenants/acme/contacts").await.column("name"), ["Dana", "Eve"]);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn each_vendors_phone_gets_its_tenants_phone_book_with_its_own_secret() {
     let node = Node::with_tenants().await;
     let get = async |path: String| node.request("GET", &format!("/provision/{path}"), "", None, &[]).await;

@@ -217,6 +217,7 @@ export interface ParamNames {
   nothing_to_pick_up: never;
   nothing_to_pull: "by";
   number_ageing: "number" | "until";
+  number_has_contact: "name" | "number";
   number_in_transit: never;
   number_taken: "number";
   numberless_skipped: never;

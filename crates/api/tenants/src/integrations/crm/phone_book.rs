@@ -1,10 +1,10 @@
-//! Import and export of a tenant's whole phone book.
+//! Import and export of a tenant's whole phone book, and the additions that every user may make.
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use tandem_api_core::api::Shared;
-use tandem_api_core::change::Upload;
+use tandem_api_core::change::{JsonRequest, Upload};
 use tandem_api_core::freshness::ReadConsistency;
 use tandem_api_core::problem::Problem;
 use tandem_api_core::query::{Path, Query};
@@ -16,9 +16,9 @@ use tandem_api_core::views::integrations::crm::ContactImport;
 use tandem_api_core::workers::blocking;
 use tandem_sheets::ImportError;
 use tandem_sheets::contacts::{self, Merged};
-use tandem_state::config::Contact;
-use tandem_state::crm::CONTACTS_PER_TENANT_MAX;
-use tandem_state::{Message, State, TenantId, message};
+use tandem_state::config::{Contact, Resource};
+use tandem_state::crm::{CONTACTS_PER_TENANT_MAX, ContactNumber};
+use tandem_state::{Message, State, TenantId, e164, message};
 use utoipa::{IntoParams, ToSchema};
 
 /// The largest workbook or archive. It is small, because a compressed file can expand a thousandfold.
@@ -30,6 +30,7 @@ const CONTACTS_SHOWN_MAX: usize = 20;
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(export), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(import), Access::TENANT_ADMIN, BodyLimit::File(FILE_BYTES_MAX), ListKind::No);
+    table.route(handler!(add), Access::USER, BodyLimit::JSON, ListKind::No);
 }
 
 /// The file format of a phone book: `csv` or `vcard`.
@@ -110,6 +111,44 @@ pub(super) async fn import(
     }
     import_all(&api, session, key, (name.as_str(), options.dry_run), move |view: &State| {
         plan(view, tenant, &bytes)
+    })
+    .await
+}
+
+/// Add a contact
+///
+/// Every user may add to the shared phone book. Tandem chooses the ID. A contact with the same name and company gets
+/// the numbers instead. Fails with 409 if a contact has one of the numbers already: only an administrator can rename
+/// a caller.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/contacts", tag = "contacts",
+    params(("tenant" = String, Path)), request_body = Contact, responses((status = 200, body = Contact)))]
+async fn add(
+    api: Shared,
+    Path(name): Path<String>,
+    JsonRequest { mut session, key, body: mut contact }: JsonRequest<Contact>,
+) -> Result<JsonResponse<Contact>, Problem> {
+    session.view = api.consistent_view().await?;
+    let (tenant, config) = session.tenant(&name)?;
+    let (view, rules) = (&session.view, config.dial_rules.clone());
+    contact.numbers.iter_mut().for_each(|one| one.number = ContactNumber::plain(&one.number));
+    let (own, company) = (contact.name.trim().to_owned(), contact.company.trim().to_owned());
+    let contact = Contact { id: "new".to_owned(), name: own, company, ..contact };
+    contact.check()?;
+    for ContactNumber { number, .. } in &contact.numbers {
+        let full = e164(rules.as_ref(), number).unwrap_or_else(|| number.clone());
+        if let Some(known) = view.crms.contact_with_number(view, tenant, &full) {
+            return Err(Problem::conflict(message!(
+                number_has_contact(number, name = known.display_name()),
+                "{number} is in the phone book already, as {name}"
+            )));
+        }
+    }
+    import_all(&api, session, key, (name.as_str(), false), move |view: &State| {
+        let stored: Vec<&Contact> = view.all_of(tenant).collect();
+        let Merged { added, updated } = contacts::merge(&stored, vec![contact.clone()], rules.as_ref());
+        let changed = [added, updated].concat();
+        let shown = changed.first().cloned().ok_or_else(|| "the phone book has this contact".to_owned())?;
+        Ok((changed, shown))
     })
     .await
 }
