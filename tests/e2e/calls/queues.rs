@@ -209,6 +209,8 @@ fn a_queue_callback_keeps_the_callers_position() {
     let callbacks = || demo.items(3, "/v1/tenants/acme/appointments");
     press_1_until(&ann, || callbacks().len() == 1);
     demo.await_no_calls(a);
+    let (_, shown) = demo.get(3, "/v1/tenants/acme/wallboard?consistent=true").expect("the node answers");
+    assert!(shown.contains(r#""callbacks":1"#), "{shown}");
     let mut second = bob.call("700");
     bob.expect(&mut second, 200);
     await_wallboard(&demo, 3, &[b], ["paused", "away"]);

@@ -11,7 +11,7 @@ use tandem_state::config::{ConfigChange, StoredAudio};
 use tandem_state::recordings::legacy;
 use tandem_state::{CallEpoch, Command, Principal, State, TenantId};
 
-/// The refusal of `*1` in a tenant without recording.
+/// The refusal of `*1` for an extension that cannot record.
 pub(crate) const UNAVAILABLE: &str = "unavailable";
 
 /// Whether `*1` is a code for this extension. Otherwise the other party gets the keys.
@@ -140,6 +140,19 @@ mod tests {
         let message =
             VoicemailMessage { id: "1".into(), extension: "101".into(), ..VoicemailMessage::default() };
         Chunk { metadata: StoredAudio::Message(message), audio: Track::narrowband(vec![octet; length]) }
+    }
+
+    #[test]
+    fn an_extension_that_is_never_recorded_has_no_recording_code() {
+        use tandem_state::config::{Extension, RecordingMode, Tenant};
+        let (mut state, acme) = (crate::fixture::state(), TenantId(1));
+        let recording = serde_json::from_str("{}").unwrap();
+        let tenant = Tenant { recording, ..state.tenant(acme).unwrap().clone() };
+        let never =
+            Extension { record: Some(RecordingMode::Never), ..state.extension(acme, "101").unwrap().clone() };
+        let changes = vec![ConfigChange::tenant(tenant), ConfigChange::put("acme", never)];
+        crate::fixture::apply(&mut state, 2_000, Command::Configure { changes });
+        assert_eq!(["101", "102"].map(|number| has_code(&state, acme, number)), [false, true]);
     }
 
     #[test]
