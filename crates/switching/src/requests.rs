@@ -6,6 +6,7 @@
 
 mod admission;
 pub mod authentication;
+mod call_limits;
 pub(crate) mod challenges;
 mod deny;
 mod dialled;
@@ -18,6 +19,7 @@ mod publish;
 mod register;
 pub mod register_pacing;
 mod register_task;
+mod rejection;
 pub mod response;
 mod screening;
 mod setbacks;

@@ -1,4 +1,4 @@
-//! The initial INVITE: identifies the caller (extension, PBX or trunk), checks limits, routes the call and creates it.
+//! The initial INVITE: identifies the caller (extension, PBX or trunk), routes the call and creates it.
 //! Also handles call pickup, unparking and INVITE with Replaces.
 
 use std::net::SocketAddr;
@@ -6,14 +6,9 @@ use std::sync::Arc;
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
-use tandem_state::bounds::EXTENSION_CALLS;
-use tandem_state::config::{CodeTable, Extension, Trunk, blocking_entry};
-use tandem_state::emergency::EmergencyCall;
+use tandem_state::config::{CodeTable, Trunk, blocking_entry};
 use tandem_state::numbers::service;
-use tandem_state::{
-    Call as CallRecord, CallDirection, CallId, Cause, InteractionId, LegId, Party, RefusedCall, State,
-    TenantId,
-};
+use tandem_state::{Call as CallRecord, CallDirection, CallId, Cause, LegId, Party, State, TenantId};
 
 use super::dialled::{Dialled, dialled};
 use super::inbound::{fallback_count, is_from_trunk, route_inbound};
@@ -27,7 +22,6 @@ use crate::features::linked_calls;
 use crate::features::scheduled_call::Originate;
 
 use crate::metric::Count;
-use crate::refusal;
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
 use crate::routing::caller_id::{self, Caller};
@@ -456,121 +450,6 @@ impl RequestHandler {
         // Tandem answers and collects the PIN before it dials out.
         let to = Party { number: called.to_owned(), name: "PIN".to_owned() };
         Ok(Route::to_flow(to, FlowPosition::pin_protected(&own.number, own.pin(), dialled)))
-    }
-
-    /// The cause, if a limit of the node, tenant or extension prevents a new call. `caller` is the calling
-    /// extension's number and configuration.
-    fn limit_cause(
-        &mut self,
-        ctx: &NodeContext<'_>,
-        tenant: TenantId,
-        caller: Option<(&str, Option<&Extension>)>,
-    ) -> Option<Cause> {
-        if ctx.local.calls() >= self.config.calls_max {
-            return Some(Cause::Internal);
-        }
-        // A node that is alone cannot tell which cluster has the tenant by now.
-        if ctx.view.lone().is_some() && ctx.view.is_moving(tenant) {
-            return Some(Cause::NodeLost);
-        }
-        let pbx = caller.and_then(|(_, extension)| extension);
-        if pbx.is_some_and(|pbx| {
-            tandem_state::trunks::is_pbx_full(&ctx.view.common, &ctx.view.calls, tenant, pbx, None)
-        }) {
-            return Some(Cause::LimitReached);
-        }
-        let is_within_rate = caller.is_none_or(|(caller, _)| {
-            let (made, limit) = ctx.view.calls.calls_placed(&ctx.view.common, tenant, caller);
-            // An extension's calls per second equal its concurrent call limit, but are at least an ordinary phone's.
-            let rate = limit.max(EXTENSION_CALLS);
-            made < limit && self.rates.try_acquire(ctx.now.steady_ms, (tenant, Some(caller)), Some(rate))
-        });
-        // A PBX stands for many phones.
-        let phone =
-            caller.filter(|(_, own)| own.is_none_or(|own| own.pbx.is_none())).map(|(number, _)| number);
-        (!is_within_rate || !self.is_within_limits(ctx, tenant, phone)).then_some(Cause::LimitReached)
-    }
-
-    /// Checks the tenant's limits. Calls per second are checked only here; `apply` checks concurrent calls again, and
-    /// has the final say.
-    fn is_within_limits(&mut self, ctx: &NodeContext<'_>, tenant: TenantId, phone: Option<&str>) -> bool {
-        let Some(config) = ctx.view.tenant(tenant) else { return false };
-        let up = ctx.view.calls.slots_of(&ctx.view.common, tenant);
-        if config.limits.calls.is_some_and(|max| up >= max) {
-            return false;
-        }
-        let (now_ms, rate) = (ctx.now.steady_ms, config.limits.calls_per_second);
-        match phone {
-            Some(phone) => self.rates.try_acquire_shared(now_ms, (tenant, phone), rate),
-            None => self.rates.try_acquire(now_ms, (tenant, None), rate),
-        }
-    }
-
-    /// Rejects the INVITE and has one CDR written with the cause. `trunk_line` is that of an inbound call.
-    fn reject_invite(
-        &mut self,
-        ctx: &NodeContext<'_>,
-        request: Request,
-        user: &User,
-        call: (CallDirection, Party, Option<Arc<TrunkLine>>),
-        cause: Cause,
-    ) {
-        self.reject_with(ctx, request, user, call, (cause, None));
-    }
-
-    /// Like `reject_invite`, with a response other than the cause's if one is given.
-    pub(super) fn reject_with(
-        &mut self,
-        ctx: &NodeContext<'_>,
-        request: Request,
-        user: &User,
-        (direction, to, trunk_line): (CallDirection, Party, Option<Arc<TrunkLine>>),
-        (cause, given): (Cause, Option<Answer>),
-    ) {
-        let is_inbound = direction == CallDirection::Inbound;
-        let dialled =
-            if is_inbound { dialled_did(trunk_line.as_deref(), &request.message) } else { String::new() };
-        let faults = call::faults_of_refused_invite(&request.message, cause, is_inbound);
-        let answer = refusal::response_for_direction(direction, cause);
-
-        let retry = answer.retry_after_s.map(|seconds| seconds.to_string());
-        let id = ctx.generate_call_id();
-        let emergency = ctx.view.is_emergency(user.tenant, &to.number).then(|| {
-            let invite = Some((&request.message, &request.flow));
-            let caller = Caller { own: Some(&user.party), invite, ..Caller::default() };
-            let call = routing::emergency::describe(ctx.view, user.tenant, caller, &to.number);
-            EmergencyCall {
-                id,
-                interaction: InteractionId(id.0),
-                at: ctx.now.cluster,
-                failure: Some(cause),
-                ..call
-            }
-        });
-        let answer =
-            given.unwrap_or_else(|| Answer::of(answer.status).with_optional(Header::RetryAfter, retry));
-        let is_offered =
-            emergency.is_some() && routing::emergency::fails_only_here(ctx.view, user.tenant, cause);
-        self.answer(request, if is_offered { answer.unless_another_node_can() } else { answer });
-        emergency.into_iter().for_each(|call| self.emit(Output::Emergency(Box::new(call))));
-        let refused = RefusedCall {
-            id,
-            tenant: user.tenant,
-            direction,
-            from: user.party.clone(),
-            to,
-            start: ctx.now.cluster,
-            cause,
-            faults,
-            answer: None,
-            end: None,
-            verification: None,
-            provenance: trunk_line.as_ref().and_then(|line| line.provenance.clone()),
-            trunk: trunk_line.filter(|_| is_inbound).map(|line| line.trunk.clone()).unwrap_or_default(),
-            dialled,
-            measured: None,
-        };
-        self.emit(Output::Refused(Box::new(refused)));
     }
 
     /// Builds the leg that joins a call. Without a media end, responds with 480 instead.
