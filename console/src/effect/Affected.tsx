@@ -1,7 +1,7 @@
 // The customers and the calls that a change affects.
 
-import { Anchor, Button, Group, Text } from "@mantine/core";
-import { type ReactNode, useState } from "react";
+import { Anchor, Group, Text } from "@mantine/core";
+import type { ReactNode } from "react";
 import { type Schemas, useAll, useTenant } from "../api";
 import { causeOf } from "../calls/causes";
 import { t } from "../i18n";
@@ -10,22 +10,10 @@ import { SimpleTable, StatusBadge, formatDateTime, formatNumber, formatPhone, te
 import { tenantName, useNames } from "../kit/names";
 import { bareText, findingText, namingOf } from "../pbx/numbers/route/stops";
 import { Detail } from "../shop/Detail";
+import { useFirst } from "./useFirst";
 import { EFFECTS, type Impact, effectsOf, signedMoney } from "./wording";
 
 type Call = Schemas["AffectedCallView"];
-
-const STEP = 10;
-
-/** Shows the first rows of a list, and a button for more. */
-function useFirst<Row>(all: Row[]): [rows: Row[], more: ReactNode] {
-  const [count, setCount] = useState(STEP);
-  const more = count < all.length && (
-    <Button size="xs" variant="default" onClick={() => setCount(count * 5)}>
-      {t("Show more")}
-    </Button>
-  );
-  return [all.slice(0, count), more];
-}
 
 function Customers({ impact }: { impact: Impact }): ReactNode {
   const [rows, more] = useFirst(impact.tenants);

@@ -6,9 +6,16 @@ import { type ReactNode, Suspense, lazy, useState } from "react";
 import { useParams } from "wouter";
 import { t } from "../i18n";
 import { Loading } from "../kit";
-import { type Impact, effectsOf, noteOf, summaryOf } from "./wording";
+import { type Impact, effectsOf, lossesOf, noteOf, summaryOf } from "./wording";
 
 const Affected = lazy(() => import("./Affected").catch(() => ({ default: (): ReactNode => null })));
+const BelowCost = lazy(() => import("../revenue/BelowCostEffect").catch(() => ({ default: (): ReactNode => null })));
+
+/** The destinations that the change puts below cost, if there are any. */
+export function Losses({ impact }: { impact?: Impact | null }): ReactNode {
+  const losses = lossesOf(impact);
+  return <Suspense fallback={<Loading />}>{losses.length > 0 && <BelowCost losses={losses} />}</Suspense>;
+}
 
 /** Inside a tenant, the sentence need not count customers, unless they are a reseller's. */
 function useNamesCustomers(impact?: Impact): boolean {
@@ -25,7 +32,7 @@ interface SummaryProps {
 
 export function EffectSummary({ impact, status, action }: SummaryProps): ReactNode {
   const namesCustomers = useNamesCustomers(impact);
-  const isLoss = Number(impact?.margin_change ?? 0) < 0;
+  const isLoss = Number(impact?.margin_change ?? 0) < 0 || lossesOf(impact).length > 0;
   const color = impact?.refused ? "red" : impact?.rerouted || isLoss ? "yellow" : "gray";
   const Icon = color === "gray" ? History : TriangleAlert;
   return (
@@ -79,6 +86,7 @@ export function EffectDialog({ impact, status, onClose, dayInput, buttons }: Dia
           {t("The calls of the last four weeks are tried on the same weekdays and times after the change.")}{" "}
           {impact?.currency && t("The sums are for those four weeks, without monthly fees.")}
         </Text>
+        <Losses impact={impact} />
         {impact && impact.calls.length > 0 && (
           <Suspense fallback={<Loading />}>
             <Affected {...{ impact, namesCustomers }} />
@@ -93,7 +101,8 @@ export function EffectDialog({ impact, status, onClose, dayInput, buttons }: Dia
 export function Effect({ impact: result }: { impact?: Impact | null }): ReactNode {
   const [isOpen, setOpen] = useState(false);
   const impact = result ?? undefined;
-  const action = impact && effectsOf(impact).length > 0 && <DetailsButton onClick={() => setOpen(true)} />;
+  const hasDetails = impact && effectsOf(impact).length + lossesOf(impact).length > 0;
+  const action = hasDetails && <DetailsButton onClick={() => setOpen(true)} />;
   return (
     <>
       <EffectSummary {...{ impact, action }} status={t("The effect on calls is not known.")} />

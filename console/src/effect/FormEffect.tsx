@@ -8,7 +8,7 @@ import type { EffectProps, TriedWrite } from "../kit/form/EffectSlot";
 import { dayOf, startOfDay } from "../kit/form/localTime";
 import { DetailsButton, EffectDialog, EffectSummary } from "./Effect";
 import { type Replay, useReplay } from "./useReplay";
-import { needsConsent } from "./wording";
+import { lossesOf, needsConsent } from "./wording";
 
 /** After this time, the user may save without the result. */
 const PATIENCE_MS = 2_500;
@@ -68,10 +68,12 @@ export default function FormEffect({ isAsked, decide, ...props }: EffectProps): 
   useEffect(() => {
     if (isAsked && !mustAsk) save();
   }, [isAsked, mustAsk]);
-  if (state === "unavailable") return null;
+  // A deletion has no entries to correct, and reports its own refusal.
+  if (state === "unavailable" || (state === "invalid" && write && !write.body)) return null;
   const isAsking = isAsked && mustAsk && (impact !== undefined || isSlow);
   const close = () => (isAsked ? decide(false) : setOpen(false));
-  const action = impact && impact.calls_tried > 0 && <DetailsButton onClick={() => setOpen(true)} />;
+  const hasDetails = impact && impact.calls_tried + lossesOf(impact).length > 0;
+  const action = hasDetails && <DetailsButton onClick={() => setOpen(true)} />;
   return (
     <>
       <EffectSummary {...{ impact, action }} status={STATUS[state]} />

@@ -19,13 +19,19 @@ export interface Replay {
 
 const isInvalid = (failure: unknown) => failure instanceof ApiError && [400, 409, 422].includes(failure.status);
 
+function changesOf({ url, body, first }: TriedWrite): object[] {
+  const [, , list, key = ""] = RESOURCE.exec(url) ?? [];
+  const change = { method: body ? "PUT" : "DELETE", list, key: decodeURIComponent(key), body };
+  return [...(first ? changesOf(first) : []), change];
+}
+
 /** `at` is the time from which the calls are tried. `isUrgent` skips the pause. */
 export function useReplay(write: TriedWrite | undefined, at: string | undefined, isUrgent: boolean): Replay {
-  const [, tenant, list, key = ""] = RESOURCE.exec(write?.url ?? "") ?? [];
+  const [, tenant, list] = RESOURCE.exec(write?.url ?? "") ?? [];
   const route = tenant ? "/v1/tenants/{tenant}/impact" : "/v1/impact";
   const isAllowed = useMay()(`POST ${route}`);
   const url = apiUrl(route, { path: { tenant } });
-  const body = { changes: [{ method: "PUT", list, key: decodeURIComponent(key), body: write?.body }], at };
+  const body = { changes: write ? changesOf(write) : [], at };
   const text = JSON.stringify(body);
   const [settled] = useDebouncedValue(text, PAUSE_MS);
   const { data } = useQuery<Impact | "invalid" | "failed">({

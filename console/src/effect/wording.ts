@@ -18,9 +18,16 @@ export const EFFECTS: Record<CallEffect, { label: string; tone: Tone }> = {
 export const effectsOf = (impact: Impact): CallEffect[] =>
   (Object.keys(EFFECTS) as CallEffect[]).filter((effect) => impact[effect] > 0);
 
-/** Whether the user should agree before the change is saved. */
-export const needsConsent = ({ refused, rerouted, revenue_change, margin_change }: Impact): boolean =>
-  refused + rerouted > 0 || Number(revenue_change ?? 0) !== 0 || Number(margin_change ?? 0) !== 0;
+/** The destinations that the change puts below cost. */
+export const lossesOf = (impact?: Impact | null): Schemas["BelowCostView"][] => impact?.below_cost ?? [];
+
+/** Whether the user should agree before the change is saved. A replay that was cut short may have missed the harm. */
+export function needsConsent(impact: Impact): boolean {
+  const { refused, rerouted, revenue_change, margin_change, note_messages: notes = [] } = impact;
+  const changesMoney = Number(revenue_change ?? 0) !== 0 || Number(margin_change ?? 0) !== 0;
+  const isCutShort = notes.some(({ code }) => code === "replay_cut_short");
+  return refused + rerouted + lossesOf(impact).length > 0 || changesMoney || isCutShort;
+}
 
 function callsSentence(impact: Impact, effect: CallEffect, namesCustomers: boolean): string {
   const [count, customers] = [impact[effect], impact.tenants.filter((tenant) => tenant[effect] > 0).length];
@@ -48,8 +55,7 @@ function moneySentences({ revenue_change, margin_change, currency }: Impact): st
   ].filter((sentence) => sentence !== false);
 }
 
-/** "412 calls of 9 customers would be refused. The margin would fall by £31.00." */
-export function summaryOf(impact: Impact, namesCustomers: boolean): string {
+function replaySummary(impact: Impact, namesCustomers: boolean): string {
   const [effects, count] = [effectsOf(impact), impact.calls_tried];
   if (count === 0) return t("There are no recent calls to try this change on.");
   if (effects.length === 0)
@@ -59,6 +65,21 @@ export function summaryOf(impact: Impact, namesCustomers: boolean): string {
   const sentences = effects.map((effect) => callsSentence(impact, effect, namesCustomers));
   return [...sentences, ...moneySentences(impact)].join(" ");
 }
+
+/** The server lists no more. */
+const LOSSES_MAX = 100;
+
+export function lossSentence(impact?: Impact | null): string {
+  const count = lossesOf(impact).length;
+  if (count >= LOSSES_MAX) return t("At least {count} destinations would be sold below cost.", { count });
+  return count > 0
+    ? t("{count, plural, one {# destination} other {# destinations}} would be sold below cost.", { count })
+    : "";
+}
+
+/** "412 calls of 9 customers would be refused. The margin would fall by £31.00." */
+export const summaryOf = (impact: Impact, namesCustomers: boolean): string =>
+  `${replaySummary(impact, namesCustomers)} ${lossSentence(impact)}`.trim();
 
 const NOTES: Record<string, (count: number) => string> = {
   latest_cdrs_only: () => t("Only the latest calls were tried."),

@@ -3,50 +3,12 @@
 import { TextInput } from "@mantine/core";
 import { CircleCheck } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Schemas } from "../api";
-import { DataTable, Page, StatusBadge, TextLink, formatNumber, useUrlState } from "../kit";
+import { DataTable, Page, useUrlState } from "../kit";
 import { dayOf, startOfDay } from "../kit/form/localTime";
-import { useTenantNames } from "../kit/names";
-import { Detail } from "../shop/Detail";
-import { describeRate } from "../carriers/decks/rates";
-import { destinationOf } from "../carriers/destination";
-import { deckPath, trunkPath } from "../carriers/paths";
-
-type Loss = Schemas["BelowCostView"];
-
-const destination = ({ prefix, price, cost }: Loss) => (
-  <>
-    {prefix}
-    <Detail>{[price, cost].find((rate) => rate.prefix === prefix && rate.name)?.name ?? destinationOf(prefix)}</Detail>
-  </>
-);
-
-const price = (loss: Loss) => (
-  <>
-    <TextLink href={deckPath(loss.deck)}>{loss.deck}</TextLink>
-    <Detail>{describeRate(loss.price, loss.currency)}</Detail>
-  </>
-);
-
-const cost = (loss: Loss) => (
-  <>
-    <TextLink href={trunkPath(loss.trunk)}>{loss.trunk}</TextLink>
-    <Detail>{describeRate(loss.cost, loss.cost_currency)}</Detail>
-  </>
-);
-
-const outcome = ({ refused }: Loss) => (
-  <StatusBadge tone={refused ? "bad" : "warning"}>{refused ? "Refused" : "Connected at a loss"}</StatusBadge>
-);
+import { keyOfLoss, useLossColumns } from "./BelowCostColumns";
 
 export default function BelowCost(): ReactNode {
-  const [[day, setDay], nameOf] = [useUrlState("day"), useTenantNames()];
-  const customers = ({ tenant_count: count, tenants }: Loss) => (
-    <>
-      {formatNumber(count)}
-      <Detail>{tenants.map(nameOf).join(", ") + (count > tenants.length ? ", …" : "")}</Detail>
-    </>
-  );
+  const [[day, setDay], columns] = [useUrlState("day"), useLossColumns({ hasLinks: true })];
   return (
     <Page
       title="Sold below cost"
@@ -68,14 +30,8 @@ export default function BelowCost(): ReactNode {
         search="Prefix, rate deck or trunk"
         query={{ at: day > dayOf() ? startOfDay(day) : undefined }}
         live={false}
-        rowKey={(loss) => JSON.stringify([loss.deck, loss.prefix, loss.price, loss.cost])}
-        columns={[
-          { header: "Destination", sort: "prefix", cell: destination },
-          { header: "Sold by", sort: "deck", cell: price },
-          { header: "Cheapest trunk", sort: "trunk", cell: cost },
-          { header: "Customers", sort: "tenant_count", cell: customers },
-          { header: "Calls", cell: outcome },
-        ]}
+        rowKey={keyOfLoss}
+        columns={columns}
         empty={{
           icon: CircleCheck,
           title: "Nothing is sold below cost",

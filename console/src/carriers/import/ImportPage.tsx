@@ -1,8 +1,9 @@
 import { Button, Group, Stepper } from "@mantine/core";
 import { useRef, useState } from "react";
 import { useGet } from "../../api";
+import { lossSentence } from "../../effect/wording";
 import { t } from "../../i18n";
-import { Loaded, Page, toast, useAction, useLeaveGuard, useNavigate, useParam } from "../../kit";
+import { ConfirmDialog, Loaded, Page, toast, useAction, useLeaveGuard, useNavigate, useParam } from "../../kit";
 import type { Deck } from "../decks/rates";
 import { DECKS, deckPath } from "../paths";
 import { ColumnsStep } from "./ColumnsStep";
@@ -21,6 +22,8 @@ function Wizard({ name, deck }: { name: string; deck: Deck }) {
   const change = (changes: Partial<ImportJob>) => setJob((before) => ({ ...before, ...changes }));
   const reading = useReading(job, step > UPLOAD);
   const preview = reading.isFetching || reading.isError ? undefined : reading.data?.preview;
+  const [isAsking, setAsking] = useState(false);
+  const losses = lossSentence(preview?.impact);
   const isDone = useRef(false);
   useLeaveGuard(() => step > UPLOAD && !isDone.current);
   const apply = useAction(() => sendSheet(job, false), {
@@ -30,6 +33,7 @@ function Wizard({ name, deck }: { name: string; deck: Deck }) {
       navigate(deckPath(name));
     },
   });
+  const askOrApply = () => (losses ? setAsking(true) : apply.run());
   return (
     <>
       <Stepper active={step} size="xs" wrap={false} allowNextStepsSelect={false} onStepClick={setStep}>
@@ -59,11 +63,19 @@ function Wizard({ name, deck }: { name: string; deck: Deck }) {
           </Button>
         )}
         {step === PREVIEW && (
-          <Button disabled={!preview} loading={apply.isPending} onClick={() => apply.run()}>
+          <Button disabled={!preview} loading={apply.isPending} onClick={askOrApply}>
             {t("Apply rates")}
           </Button>
         )}
       </Group>
+      <ConfirmDialog
+        opened={isAsking}
+        title={t("Apply these rates?")}
+        message={losses}
+        confirmLabel={t("Apply rates")}
+        onConfirm={() => apply.run()}
+        onClose={() => setAsking(false)}
+      />
     </>
   );
 }

@@ -1,11 +1,10 @@
 import { Alert, List, Pagination, Text } from "@mantine/core";
 import { Info, TriangleAlert } from "lucide-react";
-import { type ReactNode, useState } from "react";
-import { useMay } from "../../api";
-import { Effect } from "../../effect/Effect";
-import { rich, t } from "../../i18n";
-import { Section, SimpleTable, Stat, StatGrid, TextLink, formatDateTime, formatNumber } from "../../kit";
-import { dayOf } from "../../kit/form/localTime";
+import { useState } from "react";
+import { useSession } from "../../api";
+import { Effect, Losses } from "../../effect/Effect";
+import { t } from "../../i18n";
+import { Section, SimpleTable, Stat, StatGrid, formatDateTime, formatNumber } from "../../kit";
 import { type Rate, describeRate, keyOf } from "../decks/rates";
 import { destinationOf } from "../destination";
 import { inWords, scheduledVersionIn } from "./messages";
@@ -81,20 +80,9 @@ function Changes({ preview, currency }: { preview: Preview; currency?: string })
   );
 }
 
-/** The replay knows only the destinations that somebody has called. */
-function UntriedNote({ since }: { since: string }) {
-  const link = (text: ReactNode) => <TextLink href={`/reports/below-cost?day=${dayOf(since)}`}>{text}</TextLink>;
-  return (
-    <Text size="sm">
-      {t("Calls to other destinations can stop too, if they would be sold below cost.")}{" "}
-      {useMay()("GET /v1/reports/below-cost") &&
-        rich("After the import, <link>Sold below cost</link> lists all of them.", { link })}
-    </Text>
-  );
-}
-
 export function PreviewStep({ preview, job, currency }: { preview: Preview; job: ImportJob; currency?: string }) {
   const { rows, ending, dearer, later = [], note_messages: notes = [], changes, unread_columns: ignored } = preview;
+  const getsLosses = useSession().role === "operator" && Boolean(preview.impact);
   const fallbacks = changes.filter(fallsBack).length;
   const atLeast = countChanges(preview) > changes.length ? `${t("at least")} ` : "";
   const versions = later.map(({ since, rows, changed }) =>
@@ -117,7 +105,10 @@ export function PreviewStep({ preview, job, currency }: { preview: Preview; job:
       </Text>
       <ScheduledVersions deck={job.deck} notes={notes} />
       <Effect impact={preview.impact} />
-      <UntriedNote since={preview.since} />
+      <Losses impact={preview.impact} />
+      {!getsLosses && (
+        <Text size="sm">{t("Calls to other destinations can stop too, if they would be sold below cost.")}</Text>
+      )}
       <StatGrid>
         <Stat label={t("Newly priced")} value={formatNumber(preview.new)} />
         <Stat label={t("Price increases")} value={formatNumber(dearer)} tone={dearer ? "warning" : undefined} />

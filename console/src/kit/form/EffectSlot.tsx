@@ -1,12 +1,16 @@
 // The place in a form for the effect of its edits on recent calls. The part itself loads with the first edit.
 
+import { Stack } from "@mantine/core";
 import { type ReactNode, Suspense, lazy, useEffect, useEffectEvent } from "react";
 
-/** The PUT that a form would send. */
+/** The PUT or DELETE that a form would send. */
 export interface TriedWrite {
   /** The resource's URL in the API. */
   url: string;
-  body: object;
+  /** Without it, the write deletes the resource. */
+  body?: object;
+  /** A write of the same owner that this one depends on. */
+  first?: TriedWrite;
   /** When the write takes effect, if that is later. */
   at?: string;
 }
@@ -39,5 +43,15 @@ export function EffectSlot(props: EffectProps): ReactNode {
     <Suspense fallback={<Skip {...props} afterMs={LOADING_MS_MAX} />}>
       <FormEffect {...props} />
     </Suspense>
+  );
+}
+
+/** The effect of a write, in a dialog that asks for a confirmation anyway. */
+export function EffectPreview({ write, children }: { write: TriedWrite; children?: ReactNode }): ReactNode {
+  return (
+    <Stack gap="sm">
+      {children}
+      <EffectSlot write={() => write} isAsked={false} decide={() => undefined} />
+    </Stack>
   );
 }
