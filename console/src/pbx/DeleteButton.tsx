@@ -1,3 +1,4 @@
+import type { ReactNode } from "react";
 import { useTenant } from "../api";
 import { t } from "../i18n";
 import { ConfirmButton, tenantPath, useNavigate } from "../kit";
@@ -6,7 +7,7 @@ import { explainInUse } from "./refusal";
 interface Props {
   /** Such as "extension 101". */
   what: string;
-  message: string;
+  message: ReactNode;
   /** The list to return to, below the tenant. */
   page: string;
   remove: () => Promise<unknown>;

@@ -5,6 +5,7 @@ import { api, useGet } from "../../api";
 import { formatPdd } from "../../dashboard/traffic";
 import { ConfirmButton, DescriptionList, LinkButton, Loaded, Page, Section, StatusBadge, TextLink } from "../../kit";
 import { formatPercent, useNavigate, useParam, useUrlState } from "../../kit";
+import { EffectPreview } from "../../kit/form/EffectSlot";
 import { May } from "../../kit/rights";
 import { TRUNKS, deckPath, trunkPath } from "../paths";
 import type { Trunk } from "./model";
@@ -120,7 +121,11 @@ export default function TrunkPage() {
       <ConfirmButton
         needs="DELETE /v1/trunks/{key}"
         title={`Delete trunk ${name}?`}
-        message="New calls no longer use this trunk, and Tandem removes its registration. Its CDRs stay."
+        message={
+          <EffectPreview write={{ url: `/v1/trunks/${name}` }}>
+            New calls no longer use this trunk, and Tandem removes its registration. Its CDRs stay.
+          </EffectPreview>
+        }
         success="Trunk deleted"
         onConfirm={() => api.delete("/v1/trunks/{key}", { path: { key: name } }).then(() => navigate(TRUNKS.href))}
       >

@@ -5,6 +5,7 @@ import { useState } from "react";
 import { type Schemas, apiUrl, request, unchangedSinceNow } from "../../api";
 import { t } from "../../i18n";
 import { ErrorAlert, Loaded, NO_VALUE, StatusBadge, toast } from "../../kit";
+import { EffectSlot } from "../../kit/form/EffectSlot";
 import { labelOf, useNames } from "../../kit/names";
 import { kindOf } from "../model/catalogue";
 import { type Difference, type StepChange, stepChanges } from "../model/changes";
@@ -88,12 +89,15 @@ export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) =>
   const [error, setError] = useState<unknown>();
   const [isSaving, setSaving] = useState(false);
   const isBlocked = errorsOf(problems).length > 0;
+  const [isAsked, setAsked] = useState(false);
+  const url = apiUrl(FLOW, { path: { tenant, key: flow.name } });
+  // No call reaches a new call flow yet.
+  const hasEffect = isSendable && Boolean(saved.data);
   const save = async () => {
     setSaving(true);
     setError(undefined);
     clearRefusal();
     try {
-      const url = apiUrl(FLOW, { path: { tenant, key: flow.name } });
       const condition = await unchangedSinceNow(url);
       if (!isSame(await fetchFlow(tenant, flow.name), saved.data)) {
         await saved.refetch();
@@ -106,6 +110,10 @@ export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) =>
       if (!showRefusal(failure)) setError(failure);
     }
     setSaving(false);
+  };
+  const decide = (saves: boolean) => {
+    setAsked(false);
+    if (saves) void save();
   };
   return (
     <Modal opened onClose={onClose} title={t("Review changes")} size="lg">
@@ -121,12 +129,17 @@ export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) =>
             <ProblemList problems={problems} onOpen={onOpenStep} />
           </Alert>
         )}
+        {hasEffect && <EffectSlot write={() => ({ url, body: flow })} {...{ isAsked, decide }} />}
         <ErrorAlert error={error} />
         <Group justify="flex-end" gap="xs">
           <Button variant="default" onClick={onClose}>
             {t("Keep editing")}
           </Button>
-          <Button loading={isSaving} disabled={!isSendable || saved.data === undefined} onClick={save}>
+          <Button
+            loading={isSaving || (isAsked && hasEffect)}
+            disabled={!isSendable || saved.data === undefined}
+            onClick={hasEffect ? () => setAsked(true) : save}
+          >
             {t("Save call flow")}
           </Button>
         </Group>

@@ -1,5 +1,5 @@
 import { Checkbox, Divider, SimpleGrid } from "@mantine/core";
-import { type Schemas, api, useAll, useCurrent, useGet, useTenant } from "../../api";
+import { type Schemas, api, apiUrl, useAll, useCurrent, useGet, useTenant } from "../../api";
 import { language, t } from "../../i18n";
 import { FieldRow, FormDialog, SearchSelect, TextField, formatDate, useField, useForm, useNow } from "../../kit";
 import { nameError, toKey } from "../names";
@@ -119,6 +119,8 @@ function lastDayError({ repeat, first = "", last = "" }: DaysRow): string | fals
   return repeat === "once" && last !== "" && last < first && t("The last day is before the first day.");
 }
 
+const toBody = ({ display_name, place, days }: Values) => ({ display_name, ...place, days: days.map(toEntry) });
+
 interface Props {
   /** Without it, the dialog adds one. */
   list?: HolidayList;
@@ -130,6 +132,7 @@ export function HolidayListDialog({ list, onSaved, onClose }: Props) {
   const tenant = useTenant();
   const saved = useCurrent(HOLIDAY_LIST, { tenant, key: list?.name }, list);
   const { country, region, except, include, days = [] } = saved ?? {};
+  const url = apiUrl(HOLIDAY_LIST, { path: { tenant, key: list?.name } });
   const form = useForm<Values, string>({
     initial: {
       display_name: saved && labelOf(saved),
@@ -140,12 +143,14 @@ export function HolidayListDialog({ list, onSaved, onClose }: Props) {
       display_name: !saved && nameError(toKey(display_name)),
       ...Object.fromEntries(rows.map((row, index) => [`days.${index}.last`, lastDayError(row)] as const)),
     }),
-    onSubmit: async ({ display_name, place, days: rows }) => {
-      const key = saved?.name ?? toKey(display_name);
-      const request = { path: { tenant, key }, body: { display_name, ...place, days: rows.map(toEntry) } };
+    onSubmit: async (values) => {
+      const key = saved?.name ?? toKey(values.display_name);
+      const request = { path: { tenant, key }, body: toBody(values) };
       await (saved ? api.put(HOLIDAY_LIST, request) : api.create(HOLIDAY_LIST, request, "display_name"));
       return key;
     },
+    // No calendar uses a new list yet.
+    effect: saved && ((values) => ({ url, body: toBody(values) })),
     success: t("Holiday list saved"),
     onSuccess: (key) => {
       onSaved?.(key);

@@ -3,6 +3,7 @@ import { type Schemas, api, apiUrl, useGet, useMay, useSession, useTenant } from
 import { AddressSection } from "../../emergency/NumberSection";
 import { t } from "../../i18n";
 import { ConfirmButton, DescriptionList, Form, Loaded, Page, Section, SelectField, formatAmount } from "../../kit";
+import { EffectPreview } from "../../kit/form/EffectSlot";
 import { formatPhone, tenantPath, useForm, useNavigate, useParam } from "../../kit";
 import { Loading } from "../../kit";
 import { May } from "../../kit/rights";
@@ -97,11 +98,16 @@ function Removal({ saved: { number = "", product } }: { saved: Schemas["Number"]
   const [tenant, navigate, { role }] = [useTenant(), useNavigate(), useSession()];
   const { subscription } = useSubscription(number);
   const remove = () => api.delete(NUMBER, { path: { tenant, key: number } });
+  const write = { url: apiUrl(NUMBER, { path: { tenant, key: number } }) };
   if (product && subscription?.can_cancel !== false) {
     return (
       <ConfirmButton
         title={t("Release {number}?", { number: formatPhone(number) })}
-        message={t("Calls to this number fail from now on, and its monthly fee ends. You may not get the number back.")}
+        message={
+          <EffectPreview write={write}>
+            {t("Calls to this number fail from now on, and its monthly fee ends. You may not get the number back.")}
+          </EffectPreview>
+        }
         success={t("Number released")}
         onConfirm={() => remove().then(() => navigate(tenantPath(tenant, "numbers")), explainInUse)}
       >
@@ -113,7 +119,7 @@ function Removal({ saved: { number = "", product } }: { saved: Schemas["Number"]
   return (
     <DeleteButton
       what={t("number {number}", { number: formatPhone(number) })}
-      message={t("Calls to this number will fail.")}
+      message={<EffectPreview write={write}>{t("Calls to this number will fail.")}</EffectPreview>}
       page="numbers"
       remove={remove}
     />
