@@ -1,5 +1,5 @@
-import { Button } from "@mantine/core";
-import { useState } from "react";
+import { Button, Group } from "@mantine/core";
+import { Suspense, lazy, useState } from "react";
 import { api, isProvider, useGet, useMay, useSession } from "../../api";
 import { t } from "../../i18n";
 import { DescriptionList, FormDialog, Section, formatMoney, useForm } from "../../kit";
@@ -8,6 +8,8 @@ import { May } from "../../kit/rights";
 import { CLASS_OPTIONS, type Customer, DEFAULT_CLASSES, useManages, useOffers } from "../account";
 import { PricingFields, planSummary } from "../fields/PricingFields";
 import { useStanding } from "../standing/StandingBadge";
+
+const SpecialPrices = lazy(() => import("../special/SpecialPrices"));
 
 function PlanDialog({ customer, onClose }: { customer: Customer; onClose: () => void }) {
   const form = useForm({
@@ -34,7 +36,8 @@ export function PlanCard({ customer }: { customer: Customer }) {
   const path = { tenant: customer.name ?? "" };
   const enabled = useMay()("GET /v1/tenants/{tenant}/subscriptions") && Boolean(account);
   const held = useGet("/v1/tenants/{tenant}/subscriptions", { path, enabled, live: false }).data;
-  const [isOpen, setOpen] = useState(false);
+  const [open, setOpen] = useState<"plan" | "prices">();
+  const onClose = () => setOpen(undefined);
   const describe = (name: string) => {
     const plan = plans.find((one) => one.name === name);
     const own = held?.items.find((one) => one.kind === "plan" && one.name === name && !one.customer);
@@ -45,9 +48,18 @@ export function PlanCard({ customer }: { customer: Customer }) {
   const allowed = CLASS_OPTIONS.filter(({ value }) => (account?.allow ?? DEFAULT_CLASSES).some((one) => one === value));
   const change = (
     <May to="PUT /v1/tenants/{tenant}">
-      <Button size="xs" variant="default" onClick={() => setOpen(true)}>
-        {account ? t("Change plan") : t("Start charging")}
-      </Button>
+      <Group gap="xs">
+        {account && (
+          <May to="PUT /v1/rate-decks/{key}">
+            <Button size="xs" variant="default" onClick={() => setOpen("prices")}>
+              {t("Special prices")}
+            </Button>
+          </May>
+        )}
+        <Button size="xs" variant="default" onClick={() => setOpen("plan")}>
+          {account ? t("Change plan") : t("Start charging")}
+        </Button>
+      </Group>
     </May>
   );
   return (
@@ -68,7 +80,8 @@ export function PlanCard({ customer }: { customer: Customer }) {
           { label: t("Concurrent calls"), value: customer.limits?.calls ?? t("No limit") },
         ]}
       />
-      {isOpen && <PlanDialog customer={customer} onClose={() => setOpen(false)} />}
+      {open === "plan" && <PlanDialog {...{ customer, onClose }} />}
+      <Suspense>{open === "prices" && <SpecialPrices {...{ customer, onClose }} />}</Suspense>
     </Section>
   );
 }

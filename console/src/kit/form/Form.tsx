@@ -55,6 +55,8 @@ interface FormProps {
   submitLabel?: string | false;
   /** Whether submitting destroys something. */
   danger?: boolean;
+  /** The form cannot be submitted until some data has arrived. */
+  isWaiting?: boolean;
   onCancel?: () => void;
   /** Disables all fields, for a role that may only read. */
   readOnly?: boolean;
@@ -66,7 +68,7 @@ interface FormProps {
 }
 
 export function Form(props: FormProps) {
-  const { form, submitLabel = t("Save"), danger, onCancel, worksWhenFrozen, children } = props;
+  const { form, submitLabel = t("Save"), danger, isWaiting, onCancel, worksWhenFrozen, children } = props;
   const isFrozen = useIsFrozen() && !worksWhenFrozen;
   const readOnly = !useAllows(props.needs) || isFrozen || props.readOnly;
   const onSubmit = (event: FormEvent) => {
@@ -106,7 +108,7 @@ export function Form(props: FormProps) {
                   {t("Cancel")}
                 </Button>
               )}
-              <Button type="submit" color={danger ? "red.9" : undefined} loading={form.isSubmitting}>
+              <Button type="submit" color={danger ? "red.9" : undefined} loading={form.isSubmitting || isWaiting}>
                 {submitLabel}
               </Button>
             </Group>

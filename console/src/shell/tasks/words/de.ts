@@ -57,7 +57,7 @@ export const vocabulary: Vocabulary<TaskId> = {
     hotDesk: `Sich am Telefon eines anderen Platzes anmelden
       wechselnder Arbeitsplatz, Desksharing`,
     phoneBook: `Kontakte im Telefonbuch pflegen
-      Adressbuch, Verzeichnis, Name des Anrufers`,
+      Adressbuch, Verzeichnis, Name des Anrufers, Kontakt hinzufügen`,
     emergency: `Die Adresse für Notrufe festlegen
       Notruf, 110, Standort, Feuerwehr, Polizei`,
 
@@ -269,6 +269,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       Sammeländerung, Massenänderung, Kunden umstellen`,
     raisePrices: `Alle Gesprächspreise erhöhen
       Preiserhöhung, Preisanpassung, Prozent`,
+    specialPrice: `Einem Kunden einen Sonderpreis geben
+      Sondertarif, individueller Preis, Sonderkondition`,
     numberBlock: `Einen Rufnummernblock zuweisen
       Nummernblock, Rufnummernbereich`,
     recurringRevenue: `Wiederkehrenden Umsatz und Abwanderung sehen

@@ -102,7 +102,7 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       hot desking, hoteling, extension mobility, roaming user, shared desk`,
     phoneBook: `Keep contacts in the phone book
       phonebook, address book, company directory, import contacts, vCard, caller name, identify inbound caller,
-      name of inbound call, LDAP`,
+      name of inbound call, LDAP, add contact, save number`,
     emergency: `Set the address for emergency calls
       911, E911, 112, 999, emergency location, emergency notification`,
 
@@ -349,6 +349,8 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
       bulk change, mass update, move customers to another plan, several customers`,
     raisePrices: `Raise all call prices
       price increase, price rise, percent, indexation`,
+    specialPrice: `Give one customer a special price
+      special rate, custom rate, individual price, override rate, cheaper destination`,
     numberBlock: `Assign a block of numbers
       DID block, DID range, number range, consecutive numbers`,
     recurringRevenue: `See recurring revenue and churn
@@ -377,7 +379,7 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     numberFormat: `Set a trunk's number formats and headers
       E164, plus sign, country code, normalize, rewrite caller number, P-Asserted-Identity, PAI, From header`,
     customerPbx: `Connect a customer's own PBX
-      SIP trunking, PBX trunk, customer IP authentication, wholesale customer`,
+      SIP trunking, PBX trunk, customer IP authentication, wholesale customer, add PBX`,
     stir: `Sign calls with STIR/SHAKEN
       attestation, spam likely, verstat`,
     inventory: `Add DIDs to the inventory
@@ -416,7 +418,7 @@ export const vocabulary: Vocabulary<TaskId | StaffTaskId> = {
     contracts: `Charge in advance, or raise a plan's price
       billing period, quarterly, annual billing, price rise, price increase, dated prices`,
     discounts: `Give a customer a discount
-      agreed price, special price, free months, rebate`,
+      agreed price, free months, rebate`,
     bank: `Reconcile a bank account
       bank statement, reconciliation, bank balance, payout, CAMT, MT940`,
     accounting: `Export the accounts

@@ -53,7 +53,7 @@ export const vocabulary: Vocabulary<TaskId> = {
     hotDesk: `Iniciar sesión en el teléfono de otro puesto
       puesto compartido, movilidad de extensión`,
     phoneBook: `Guardar contactos en la agenda
-      directorio, libreta de direcciones, nombre del llamante`,
+      directorio, libreta de direcciones, nombre del llamante, añadir contacto`,
     emergency: `Definir la dirección de las llamadas de emergencia
       emergencias, urgencias, ubicación`,
 
@@ -265,6 +265,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       cambio masivo, cambio en bloque`,
     raisePrices: `Subir todos los precios de las llamadas
       subida de precios, porcentaje`,
+    specialPrice: `Dar un precio especial a un cliente
+      tarifa especial, tarifa negociada, precio personalizado`,
     numberBlock: `Asignar un bloque de números
       rango de números, números consecutivos`,
     recurringRevenue: `Ver los ingresos recurrentes y las bajas

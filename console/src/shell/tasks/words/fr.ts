@@ -54,7 +54,7 @@ export const vocabulary: Vocabulary<TaskId> = {
     hotDesk: `Se connecter au téléphone d’un autre bureau
       bureau partagé, poste nomade, flex office`,
     phoneBook: `Gérer les contacts du répertoire
-      annuaire, carnet d’adresses, nom de l’appelant`,
+      annuaire, carnet d’adresses, nom de l’appelant, ajouter un contact`,
     emergency: `Définir l’adresse des appels d’urgence
       numéros d’urgence, secours, localisation, SAMU, pompiers`,
 
@@ -266,6 +266,8 @@ export const vocabulary: Vocabulary<TaskId> = {
       modification groupée, modification en masse`,
     raisePrices: `Augmenter tous les prix des appels
       hausse des prix, indexation, pourcentage`,
+    specialPrice: `Accorder un prix spécial à un client
+      tarif spécial, tarif négocié, prix personnalisé`,
     numberBlock: `Attribuer un bloc de numéros
       tranche SDA, plage de numéros`,
     recurringRevenue: `Voir le revenu récurrent et l’attrition
