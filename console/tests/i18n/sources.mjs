@@ -19,6 +19,7 @@ export const STAFF_ONLY = `
   certificates/AllCertificates crm/connections/TemplateList
   customers/page/RerateDialog customers/settings/OldSystem customers/settings/DeleteCustomer
   dashboard/AlertHistory dashboard/AlertSilences dashboard/AlertThresholds dashboard/GettingStarted
+  pbx/extensions/NewPbx
   pbx/phones/firmware/ pbx/phones/overrides/ privacy/Retention quality-reports/Deny shop/ports/ProgressDialog
   shell/purposes/provider sms/Gateway speech/PromptSet speech/Service stir/Profiles stir/fields stir/routes
   system/access/Au system/access/Bans system/access/Staff system/access/Tokens system/access/roles

@@ -120,6 +120,29 @@ test("an operator assigns a block of numbers", async ({ page, logIn }) => {
   await expect(page.getByText("20 results")).toBeVisible();
 });
 
+test("an operator adds a PBX with its block, after a refusal", async ({ page, logIn }) => {
+  const [tenant, other, stem] = [await makeTenant(), await makeTenant(), `+3545${String(Math.random()).slice(2, 6)}`];
+  await api.put(`/v1/tenants/${other}/numbers/${stem}15`, { to: { extension: "101" } });
+  await logIn("operator", { path: `/t/${tenant}/extensions` });
+  await inspect(page, "extensions");
+  await button(page, "Add PBX").click();
+  const dialog = page.getByRole("dialog");
+  const fill = (name: string, text: string) => dialog.getByRole("textbox", { name }).fill(text);
+  await fill("Extension number", "900");
+  await fill("Channels", "30");
+  await fill("First number", `${stem}00`);
+  await fill("Last number", `${stem}19`);
+  await button(page, "Create PBX with 20 numbers").click();
+  await expect(dialog).toContainText("The PBX is saved as extension 900, but has no numbers yet.");
+  await expect(dialog).toContainText(`${stem}15`);
+  await shot(page, "pbx-refused");
+  await fill("Last number", `${stem}09`);
+  await button(page, "Save PBX with 10 numbers").click();
+  await expect(page.getByRole("dialog", { name: "Extension 900 is ready" })).toContainText("SIP password");
+  expect(await api.get(`/v1/tenants/${tenant}/extensions/900`)).toMatchObject({ pbx: { channels: 30 } });
+  expect(await api.get(`/v1/tenants/${tenant}/numbers/${stem}09`)).toMatchObject({ to: { extension: "900" } });
+});
+
 test("the reports show a customer's margin, and the recurring revenue", async ({ page, logIn }) => {
   const { tenants } = await makeCustomers(1);
   await logIn("operator");

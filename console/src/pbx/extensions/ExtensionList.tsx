@@ -1,7 +1,7 @@
 import { Button } from "@mantine/core";
 import { Phone, Plus } from "lucide-react";
 import { Suspense, lazy, useState } from "react";
-import { useMayAdminister, useTenant } from "../../api";
+import { useMayAdminister, useSession, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, formatPhone, tenantPath } from "../../kit";
 import { PeopleButtons } from "../people/PeopleButtons";
@@ -10,6 +10,7 @@ import { EXTENSION, type Extension, RegistrationBadge } from "./extension";
 import { NewExtension } from "./NewExtension";
 
 const BulkChange = lazy(() => import("./BulkChange"));
+const NewPbx = lazy(() => import("./NewPbx"));
 
 function handling({ do_not_disturb, forward }: Extension): string | undefined {
   if (forward?.always) return t("All calls to {always}", { always: formatPhone(forward.always) });
@@ -22,6 +23,8 @@ export default function ExtensionList() {
   const numbers = useNumbers().data;
   const [isAdding, setAdding] = useState(false);
   const [isChanging, setChanging] = useState(false);
+  const [isAddingPbx, setAddingPbx] = useState(false);
+  const isOperator = useSession().role === "operator";
   const add = useMayAdminister(`PUT ${EXTENSION}`) && (
     <>
       <Button variant="default" onClick={() => setChanging(true)}>
@@ -30,6 +33,11 @@ export default function ExtensionList() {
       <Button variant="default" leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
         {t("Add extension")}
       </Button>
+      {isOperator && (
+        <Button variant="default" onClick={() => setAddingPbx(true)}>
+          {t("Add PBX")}
+        </Button>
+      )}
       <PeopleButtons />
     </>
   );
@@ -67,6 +75,7 @@ export default function ExtensionList() {
       />
       {isAdding && <NewExtension onClose={() => setAdding(false)} />}
       <Suspense>{isChanging && <BulkChange onClose={() => setChanging(false)} />}</Suspense>
+      <Suspense>{isAddingPbx && <NewPbx onClose={() => setAddingPbx(false)} />}</Suspense>
     </Page>
   );
 }

@@ -66,10 +66,8 @@ function Details({ onCreated, onClose }: { onCreated: (credentials: Credentials)
   );
 }
 
-export function NewExtension({ onClose }: { onClose: () => void }) {
+export function ExtensionReady({ onClose, ...created }: Credentials & { onClose: () => void }) {
   const tenant = useTenant();
-  const [created, setCreated] = useState<Credentials>();
-  if (!created) return <Details onCreated={setCreated} onClose={onClose} />;
   return (
     <Modal
       opened
@@ -89,4 +87,10 @@ export function NewExtension({ onClose }: { onClose: () => void }) {
       </Stack>
     </Modal>
   );
+}
+
+export function NewExtension({ onClose }: { onClose: () => void }) {
+  const [created, setCreated] = useState<Credentials>();
+  if (!created) return <Details onCreated={setCreated} onClose={onClose} />;
+  return <ExtensionReady {...created} onClose={onClose} />;
 }
