@@ -1,7 +1,7 @@
 // Notes on calls, the page of a contact, and the notices of missed calls.
 
 import { expect, openPage, phoneText, unique } from "../fixtures.ts";
-import { inspect } from "../support/shot.ts";
+import { inspect, shot } from "../support/shot.ts";
 import { startCarrier } from "../support/sipPeers.ts";
 import { test } from "../support/softphone.ts";
 
@@ -56,6 +56,33 @@ test("a note from the softphone appears on the contact's page", async ({ office,
   await dialog.getByRole("button", { name: "Delete contact" }).click();
   await page.getByRole("dialog", { name: "Delete Dana Reyes?" }).getByRole("button", { name: /^Delete/ }).click();
   await expect(page.getByText("No contacts yet")).toBeVisible();
+});
+
+test("a user adds contacts, but cannot rename a caller", async ({ page, makeTenant, logIn }) => {
+  const [tenant, known, unknown] = [await makeTenant(), "+442079460321", "+442079460322"];
+  await logIn("user", { tenant, extension: "101", path: `/t/${tenant}/phone-book` });
+  const dialog = page.getByRole("dialog");
+  const save = async (name: string, number?: string) => {
+    await dialog.getByRole("textbox", { name: "Name" }).fill(name);
+    if (number) await dialog.getByRole("textbox", { name: "Phone number" }).fill(number);
+    await dialog.getByRole("button", { name: "Save" }).click();
+  };
+  await page.getByRole("button", { name: "Add contact" }).click();
+  await save("Dana Reyes", known);
+  await expect(page.getByRole("link", { name: "Dana Reyes" })).toBeVisible();
+  await expect(page.getByRole("button", { name: "Import" })).toHaveCount(0);
+  await page.getByRole("button", { name: "Add contact" }).click();
+  await save("The bank", known);
+  await expect(dialog).toContainText("is in the phone book already, as Dana Reyes.");
+  await shot(page, "user-contact");
+
+  await page.goto(`/t/${tenant}/phone-book/${encodeURIComponent(unknown)}`);
+  await page.getByRole("button", { name: "Add to phone book" }).click();
+  await save("Dana Reyes");
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Dana Reyes");
+  await expect(page.getByRole("region", { name: "Details" })).toContainText(phoneText(known));
+  await expect(page.getByRole("button", { name: "Edit contact" })).toHaveCount(0);
+  await inspect(page, "user-contact-page");
 });
 
 test("a DID sends an e-mail and a text after a missed call", async ({ page, api, makeTenant, logIn }) => {

@@ -6,7 +6,7 @@ import { useGet, useMay, useTenant } from "../../api";
 import { useTenantPhone } from "../../desk/useTenantPhone";
 import { t } from "../../i18n";
 import { DescriptionList, Loaded, Page, Section, formatPhone, tenantPath, useNavigate, useParam } from "../../kit";
-import { CONTACT, type Contact, nameOf } from "../phoneBook/contact";
+import { CONTACT, CONTACTS, type Contact, nameOf } from "../phoneBook/contact";
 import { ContactDialog } from "../phoneBook/ContactDialog";
 import { ContactNumbers } from "../phoneBook/ContactNumbers";
 import { useContact } from "../phoneBook/useContactName";
@@ -38,7 +38,9 @@ export default function ContactPage(): ReactNode {
   const byId = useGet(CONTACT, { path: { tenant, key }, enabled: !isNumber });
   const contact = useContact(tenant, isNumber ? key : undefined) ?? byId.data;
   const phoneBook = tenantPath(tenant, "phone-book");
-  const edit = useMay()(`PUT ${CONTACT}`) && (contact || isNumber) && (
+  const may = useMay();
+  const mayEdit = may(`PUT ${CONTACT}`);
+  const edit = (contact ? mayEdit : isNumber && (mayEdit || may(`POST ${CONTACTS}`))) && (
     <Button variant="default" onClick={() => setEditing(true)}>
       {contact ? t("Edit contact") : t("Add to phone book")}
     </Button>

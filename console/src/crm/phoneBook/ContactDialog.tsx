@@ -1,10 +1,10 @@
 import { ActionIcon, Box, Button, Group } from "@mantine/core";
 import { Plus, X } from "lucide-react";
 import { useState } from "react";
-import { api, randomHex, useCurrent } from "../../api";
+import { api, randomHex, useCurrent, useMay } from "../../api";
 import { t, verbatim } from "../../i18n";
 import { ConfirmButton, FieldRow, FormDialog, type FormErrors, SelectField, TextField, useForm } from "../../kit";
-import { CONTACT, type Contact, LABELS, nameOf } from "./contact";
+import { CONTACT, CONTACTS, type Contact, LABELS, nameOf } from "./contact";
 
 const NUMBERS_MAX = 10;
 const OPTIONS = Object.entries(LABELS).map(([value, label]) => ({ value, label }));
@@ -30,10 +30,12 @@ interface Props {
 
 export function ContactDialog({ tenant, contact, number, onClose, onDeleted = onClose }: Props) {
   const [key] = useState(() => contact?.id ?? randomHex(8));
+  const mayEdit = useMay()(`PUT ${CONTACT}`);
   const form = useForm<Contact>({
     initial: useCurrent(CONTACT, { tenant, key }, contact) ?? { numbers: [{ number, label: verbatim("work") }] },
     validate: errorsOf,
-    onSubmit: (body) => api.put(CONTACT, { path: { tenant, key }, body }),
+    onSubmit: (body) =>
+      mayEdit ? api.put(CONTACT, { path: { tenant, key }, body }) : api.post(CONTACTS, { path: { tenant }, body }),
     success: t("Contact saved"),
     onSuccess: onClose,
   });

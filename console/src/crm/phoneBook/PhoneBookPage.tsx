@@ -5,7 +5,7 @@ import { apiUrl, download, useMay, useTenant } from "../../api";
 import { useTenantPhone } from "../../desk/useTenantPhone";
 import { t } from "../../i18n";
 import { DataTable, NO_VALUE, Page, tenantPath, useAction } from "../../kit";
-import { type Contact, nameOf } from "./contact";
+import { CONTACT, CONTACTS, type Contact, nameOf } from "./contact";
 import { ContactDialog } from "./ContactDialog";
 import { ContactNumbers } from "./ContactNumbers";
 import { ImportDialog } from "./ImportDialog";
@@ -35,16 +35,22 @@ function ExportMenu({ tenant }: { tenant: string }) {
 
 export default function PhoneBookPage() {
   const tenant = useTenant();
-  const mayEdit = useMay()("PUT /v1/tenants/{tenant}/contacts/{key}");
+  const may = useMay();
+  const mayEdit = may(`PUT ${CONTACT}`);
+  const mayAdd = mayEdit || may(`POST ${CONTACTS}`);
   const mayCall = useTenantPhone(tenant) !== undefined;
   const [dialog, setDialog] = useState<"import" | "add">();
   const close = () => setDialog(undefined);
   const actions = (
     <Group gap="xs">
-      <Button variant="default" leftSection={<Upload size={16} />} onClick={() => setDialog("import")}>
-        {t("Import")}
-      </Button>
-      <ExportMenu tenant={tenant} />
+      {mayEdit && (
+        <>
+          <Button variant="default" leftSection={<Upload size={16} />} onClick={() => setDialog("import")}>
+            {t("Import")}
+          </Button>
+          <ExportMenu tenant={tenant} />
+        </>
+      )}
       <Button leftSection={<Plus size={16} />} onClick={() => setDialog("add")}>
         {t("Add contact")}
       </Button>
@@ -54,7 +60,7 @@ export default function PhoneBookPage() {
     <Page
       title={t("Phone book")}
       description={t("Shared by all desk phones and softphones. Incoming calls show these names.")}
-      actions={mayEdit && actions}
+      actions={mayAdd && actions}
     >
       <DataTable
         list="/v1/tenants/{tenant}/contacts"
@@ -75,7 +81,9 @@ export default function PhoneBookPage() {
           title: t("No contacts yet"),
           description: mayEdit
             ? t("Add customers and suppliers, or import them from Outlook, Google Contacts or a mobile.")
-            : t("Your administrator can add customers and suppliers here."),
+            : mayAdd
+              ? t("Add customers and suppliers. Your colleagues see them too.")
+              : t("Your administrator can add customers and suppliers here."),
         }}
       />
       {dialog === "import" && <ImportDialog tenant={tenant} onClose={close} />}

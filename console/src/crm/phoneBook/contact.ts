@@ -3,6 +3,7 @@ import { t } from "../../i18n";
 
 export type Contact = Schemas["Contact"];
 
+export const CONTACTS = "/v1/tenants/{tenant}/contacts";
 export const CONTACT = "/v1/tenants/{tenant}/contacts/{key}";
 export const LABELS = { work: t("Work"), mobile: t("Mobile"), home: t("Home"), fax: t("Fax"), other: t("Other") };
 

@@ -76,6 +76,7 @@ export const REFUSALS = {
   needs_successor: () => t("Choose another extension, which takes over."),
   unsupported_by_phone: () => t("This phone does not support that."),
   needs_contact_name: () => t("Enter a name or a company."),
+  number_has_contact: ({ number, name }) => t("{number} is in the phone book already, as {name}.", { number, name }),
   bad_street: () => t("Enter the street, and the house number in digits. Letters belong in its suffix."),
   needs_first_letter: () => t("Start with a letter."),
   unconfirmed: () => t("The invitation must be accepted first."),
