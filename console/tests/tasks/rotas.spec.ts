@@ -87,4 +87,10 @@ test("the flow editor keeps and changes a step's rota", async ({ page, api, make
   await page.getByRole("button", { name: "Save call flow" }).click();
   const steps = { hours: { schedule: { holidays: ["2030-12-25"] } }, duty: { dial: { rota: "night" } } };
   await expect.poll(() => api.get(`${at}/flows/main`)).toMatchObject({ steps });
+
+  await page.goto(`/t/${tenant}`);
+  await page.getByRole("button", { name: "Search everything" }).click();
+  await page.getByRole("dialog").getByRole("combobox").fill("night");
+  await page.getByRole("option", { name: /night.*On-call rota|On-call rota.*night/ }).first().click();
+  await expect(page).toHaveURL(/\/rotas\/night$/);
 });

@@ -9,8 +9,8 @@ export const WARNINGS = {
   not_an_extension: ({ number }) => t("{number} is not an extension.", { number }),
   names_foreign_did: ({ number }) => t("{number} is not one of your numbers.", { number }),
   scheduled_call_deleted: ({ name }) => t("A scheduled call is deleted with {name}.", { name }),
-  empty_group: () => t("It has no members, so nobody rings."),
-  overflow_loop: () => t("Unanswered calls return to this group, ring once more and then end."),
+  empty_group: () => t("It has no members, so no phone is called."),
+  overflow_loop: () => t("Unanswered calls return here, ring once more and then end."),
   no_mail_on_probation: ({ email }) =>
     t("{email} gets no voicemail or faxes until the address is confirmed.", { email }),
   no_details_on_probation: ({ email }) =>
