@@ -20,7 +20,17 @@ type Tables = typeof FINDINGS &
   typeof WARNINGS;
 
 /** The pages that get these read their parameters. */
-type ReadByPage = "busy_loop" | "call_ends" | "changed_since" | "referred_to" | "step_ends" | "version_scheduled";
+type ReadByPage =
+  | "busy_loop"
+  | "call_ends"
+  | "changed_since"
+  | "choices_unknown"
+  | "margin_lacks_calls"
+  | "referred_to"
+  | "replay_cut_short"
+  | "step_ends"
+  | "sums_lack_tenants"
+  | "version_scheduled";
 
 /** These stay in English. Most are about rate sheets, bank statements, carriers' bills and migrations. */
 type InEnglish =
