@@ -16,7 +16,7 @@ use crate::session::Session;
 
 /// A customer's CDRs reveal its deck's prices. A deck is therefore offered only if the reseller, one of its customers or
 /// a direct customer pays by it: never a trunk's deck, another reseller's, or one that is not in use yet. A deck
-/// that a reseller owns is offered to it alone.
+/// that a reseller owns is offered to it alone, and a direct customer's special prices to nobody.
 pub fn is_deck_offered(view: &State, seller: &Tenant, deck: &RateDeck) -> bool {
     if !deck.reseller.is_empty() {
         return deck.reseller == seller.name;
@@ -29,7 +29,17 @@ pub fn is_deck_offered(view: &State, seller: &Tenant, deck: &RateDeck) -> bool {
     let is_own = |tenant: &Tenant| tenant.name == seller.name || tenant.reseller == seller.name;
     deck.currency == seller.currency
         && users().all(|by| by.kind != Kind::Trunk)
-        && tenants.map(|(_, tenant)| tenant).any(|tenant| is_own(tenant) || is_direct(tenant))
+        && tenants
+            .map(|(_, tenant)| tenant)
+            .any(|tenant| is_own(tenant) || is_direct(tenant) && !is_special(deck, tenant))
+}
+
+/// Whether the deck is the one that the console makes for this customer's special prices. Its name may be cut short,
+/// and numbered.
+fn is_special(deck: &RateDeck, customer: &Tenant) -> bool {
+    let stem = deck.name.strip_prefix("special-").and_then(|rest| rest.split('.').next());
+    stem.is_some_and(|stem| customer.name.starts_with(stem))
+        && deck.markup.as_ref().is_some_and(|markup| markup.percent.is_zero())
 }
 
 pub fn is_plan_offered(seller: &Tenant, plan: &Plan) -> bool {
