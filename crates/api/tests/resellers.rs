@@ -47,6 +47,38 @@ async fn get(node: &Node, path: &str, token: &str) -> Reply {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_direct_customers_special_prices_are_offered_to_no_reseller() {
+    let (node, rita) = with_rita().await;
+    let deck = json!({"name": "special-acme", "currency": "GBP", "markup": {"on": "retail", "percent": "0"}});
+    let acme = json!({"name": "acme", "account": {"rate_deck": "special-acme"}});
+    node.apply(json!({"rate_decks": [deck], "tenants": [acme]})).await;
+    let offers = get(&node, "/v1/offers", &rita).await.body;
+    assert_eq!(offers["rate_decks"], json!([{"name": "retail", "currency": "GBP"}]));
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reseller_tries_only_the_changes_to_its_customers_that_it_could_make() {
+    let (node, rita) = with_shop().await;
+    let own = json!({"method": "PUT", "list": "rate-decks", "key": "globex.own",
+        "body": {"currency": "GBP", "markup": {"on": "retail", "percent": "10"}}});
+    // This node has no switch, so a change that is admitted ends in 503.
+    for (method, tenant, deck, status) in [
+        ("PATCH", "shop", "globex.own", 503),
+        ("PATCH", "shop", "carrier", 422),
+        ("PATCH", "acme", "retail", 404),
+        ("PUT", "acme", "retail", 403),
+        ("PATCH", "globex", "retail", 403),
+        ("DELETE", "shop", "retail", 403),
+    ] {
+        let change = json!({"method": method, "list": "tenants", "key": tenant, "body": {"account": {"rate_deck": deck}}});
+        let reply = node.send("POST", "/v1/impact", &rita, json!({"changes": [own, change]})).await;
+        assert_eq!(reply.status, status, "{method} {tenant} {deck}: {}", reply.text);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_reseller_creates_a_customer_from_its_offers_and_sees_only_its_customers() {
     let (node, rita) = with_shop().await;
     let offers = get(&node, "/v1/offers", &rita).await.body;

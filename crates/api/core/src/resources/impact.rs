@@ -1,19 +1,22 @@
 //! The routes that show the effect of writes to resources, without making them.
 
+use std::sync::Arc;
+
 use axum::http::Method;
 use serde::Deserialize;
 use tandem_state::commerce::ownership::is_ownable;
-use tandem_state::config::{ConfigChange, Kind};
+use tandem_state::config::{ConfigChange, DynResource, Kind, Tenant};
 use utoipa::ToSchema;
 
 use super::completion::complete;
 use super::rights::{kind_of, roles_of};
-use super::{Fields, MergePatch, PROVIDER, admit, owner, visible};
+use super::{Fields, MergePatch, PROVIDER, admit, owner, parse_body, visible};
 use crate::api::{Api, Shared};
 use crate::change::JsonRequest;
 use crate::idempotency::Repeatable;
 use crate::problem::Problem;
 use crate::query::Path;
+use crate::resale::Customer;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -87,7 +90,8 @@ async fn of_tenant(
 /// Show the effect of changes to the provider's resources
 ///
 /// Replays recent calls with the changes, such as those to a rate deck, a trunk, a plan or a tenant's own settings, and
-/// returns the effect on calls, revenue and margin. A reseller tries its own rate decks and plans. It saves nothing.
+/// returns the effect on calls, revenue and margin. A reseller tries its own rate decks, plans and customers. It saves
+/// nothing.
 #[utoipa::path(post, path = "/v1/impact", tag = "config",
     request_body = ImpactRequest, responses((status = 200, body = ImpactView)))]
 async fn of_provider(
@@ -108,16 +112,25 @@ async fn respond(
         return Err(Problem::invalid("changes", format!("must have 1 to {CHANGES_MAX} changes")));
     }
     let at = crate::impact::parse_start(api, request.at.as_deref())?;
-    let mut changes = Vec::new();
-    for tried in request.changes {
-        changes.extend(tried.into_changes(session, tenant)?);
-    }
+    let (own, tenant) = (session.clone(), tenant.to_owned());
+    let admit_all = move || {
+        request.changes.into_iter().try_fold(Vec::new(), |mut earlier, tried| {
+            earlier.extend(tried.into_changes(&own, &tenant, &earlier)?);
+            Ok::<_, Problem>(earlier)
+        })
+    };
+    let changes = crate::workers::blocking(admit_all).await??;
     Ok(session.respond(crate::impact::of_changes(api, session, changes, at).await?))
 }
 
 impl TriedChange {
     /// The changes of this write, if the session may make it.
-    fn into_changes(self, session: &Session, tenant: &str) -> Result<Vec<ConfigChange>, Problem> {
+    fn into_changes(
+        self,
+        session: &Session,
+        tenant: &str,
+        earlier: &[ConfigChange],
+    ) -> Result<Vec<ConfigChange>, Problem> {
         let kind = self.writable_kind(session, tenant)?;
         let TriedChange { method, key, body, .. } = self;
         // A tenant owns itself.
@@ -131,7 +144,10 @@ impl TriedChange {
                 return Ok(vec![ConfigChange::Remove { tenant, kind, key }]);
             }
         };
-        let (mut one, released) = admit(session, kind, (&tenant, key), body)?;
+        let (mut one, released) = match kind {
+            Kind::Tenant if !session.is_operator() => (as_customer(session, key, body, earlier)?, None),
+            _ => admit(session, kind, (&tenant, key), body)?,
+        };
         Ok(released.into_iter().chain(complete(session, &tenant, &mut *one)?).collect())
     }
 
@@ -144,7 +160,8 @@ impl TriedChange {
             )
         };
         let kind = kind_of(list, of_provider).ok_or_else(unknown)?;
-        if of_provider && !is_ownable(kind) {
+        let is_of_customer = kind == Kind::Tenant && !matches!(self.method, TriedMethod::Delete);
+        if of_provider && !is_ownable(kind) && !is_of_customer {
             session.require_operator()?;
         }
         let path = if of_provider { format!("{list}/*") } else { format!("T/{list}/*") };
@@ -155,4 +172,19 @@ impl TriedChange {
         }
         Ok(kind)
     }
+}
+
+/// A reseller's customer with these settings. It may get a deck or a plan that an `earlier` change makes.
+fn as_customer(
+    session: &Session,
+    name: String,
+    mut body: Fields,
+    earlier: &[ConfigChange],
+) -> Result<Box<DynResource>, Problem> {
+    let mut drafted = session.clone();
+    drafted.view = Arc::new(crate::warnings::report(session, &session.view).preview(earlier.iter())?);
+    let customer = Customer::of(&drafted, &name)?;
+    customer.fill_defaults(&mut body);
+    let submitted = parse_body(Kind::Tenant, body, name)?;
+    Ok(Box::new(customer.admit(submitted.typed::<Tenant>().clone())?))
 }
