@@ -80,15 +80,15 @@ fn the_first_call_that_is_predicted_to_be_refused_is_then_refused() {
         };
         let own = || with.ended_calls().iter().filter(|cdr| cdr.tenant == first.tenant);
         let is_refused = match before {
-            // The call's own number is on-net, and its forward is refused. That CDR is the forwarder's.
+            // The call's own number is on-net, and its forward is refused.
             Fate::Outbound { number, trunk } if !trunk.is_empty() && !is_to(number, &first.dialled) => {
-                own().any(|cdr| cdr.cause == Cause::NoRate && cdr.to.number == *number)
+                with.has_refused(number)
             }
             _ => own().any(|cdr| cdr.cause == Cause::NoRate && cdr.from.number == first.from),
         };
         match is_refused {
             true => Ok(true),
-            false => Err(format!("{first:?} is not refused: {:?}", Vec::from_iter(own()))),
+            false => Err(format!("{first:?} is not refused")),
         }
     });
 }

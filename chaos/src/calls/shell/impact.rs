@@ -2,7 +2,7 @@
 
 use tandem_state::billing::money::Money;
 use tandem_state::config::{ConfigChange, RateDeck, ReferenceReport};
-use tandem_state::{Cdr, Command, TenantId};
+use tandem_state::{Cause, Cdr, Command, TenantId};
 use tandem_switching::routing::impact::{Change, Impact, Seller, of_change};
 
 use super::Simulation;
@@ -30,6 +30,14 @@ impl Simulation {
 
     pub(in crate::calls) fn ended_calls(&self) -> &[Cdr] {
         &self.cdrs
+    }
+
+    /// Whether an attempt to this number has found no rate. A call goes on after that, so it may have no CDR yet.
+    pub(in crate::calls) fn has_refused(&self, number: &str) -> bool {
+        let attempts = self.state.calls.active().values().flat_map(|call| call.attempts.values());
+        let open = attempts.filter_map(|one| Some((&one.to, one.end.as_ref()?.cause)));
+        let mut all = open.chain(self.cdrs.iter().map(|cdr| (&cdr.to, cdr.cause)));
+        all.any(|(to, cause)| to.number == number && cause == Cause::NoRate)
     }
 
     pub(in crate::calls) fn revenue(&self) -> Money {
