@@ -145,7 +145,8 @@ mod tests {
     #[test]
     fn an_extension_that_is_never_recorded_has_no_recording_code() {
         use tandem_state::config::{Extension, RecordingMode, Tenant};
-        let (mut state, acme) = (crate::fixture::state(), TenantId(1));
+        let (mut state, acme) =
+            (crate::fixture::state().at_version(tandem_state::tables::NEWEST_APPLY_VERSION), TenantId(1));
         let recording = serde_json::from_str("{}").unwrap();
         let tenant = Tenant { recording, ..state.tenant(acme).unwrap().clone() };
         let never =

@@ -193,7 +193,7 @@ fn a_call_to_an_internal_number_follows_the_number_and_not_its_former_extension(
 fn a_change_names_the_destinations_that_it_puts_below_cost_although_nobody_has_called_them() {
     let costs = |prefixes: &[&str]| {
         let dear = prefixes.iter().map(|prefix| json!({"prefix": prefix, "per_minute": "0.09"}));
-        let rates = Vec::from_iter(dear.chain([json!({"prefix": "+44", "per_minute": "0.01"})]));
+        let rates = Vec::from_iter([json!({"prefix": "+44", "per_minute": "0.01"})].into_iter().chain(dear));
         vec![put::<RateDeck>("", json!({"name": "a", "currency": "GBP", "rates": rates}))]
     };
     let (node, before) = (Node::default(), changed(&provider(), costs(&["+447"])));
