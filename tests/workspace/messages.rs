@@ -59,7 +59,7 @@ fn sources(path: PathBuf) -> Vec<PathBuf> {
 #[test]
 fn a_code_has_one_set_of_parameters_and_the_console_knows_them() {
     let (root, mut codes) = (Path::new(env!("CARGO_MANIFEST_DIR")), BTreeMap::<String, Names>::new());
-    for path in sources(root.join("crates")) {
+    for path in ["crates", "src"].into_iter().flat_map(|folder| sources(root.join(folder))) {
         for (code, names) in messages_in(&std::fs::read_to_string(&path).unwrap()) {
             let known = codes.entry(code.clone()).or_insert_with(|| names.clone());
             assert_eq!(*known, names, "{code} has other parameters in {}", path.display());

@@ -56,6 +56,7 @@ export interface ParamNames {
   check_router: never;
   check_udp_in: never;
   check_udp_out: never;
+  choices_unknown: "count";
   class_allowed: "name";
   class_barred: "from";
   class_denied: "name";
@@ -143,6 +144,7 @@ export interface ParamNames {
   logged_out: "members";
   login_not_allowed: never;
   mailbox_empty: never;
+  margin_lacks_calls: "count";
   match_srtp: never;
   may_not_page: never;
   minimum_term: "day";
@@ -265,6 +267,7 @@ export interface ParamNames {
   records_name: never;
   referred_to: "by";
   repeated_row: never;
+  replay_cut_short: "tried";
   report_to_carrier: never;
   required: never;
   reseller_charged: "left";
@@ -297,6 +300,7 @@ export interface ParamNames {
   storage_full: never;
   stream_fails: "url";
   stream_listens: "url";
+  sums_lack_tenants: "count";
   surplus_numbers: never;
   survival_mode: never;
   suspended: never;
