@@ -1,4 +1,4 @@
-// What a special price replaces in the base deck, and where it does not apply.
+// Shows the rates of the base deck that a special price replaces, and where it does not apply.
 
 import { Alert, Stack, Text } from "@mantine/core";
 import type { ReactNode } from "react";
