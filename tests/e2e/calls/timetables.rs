@@ -83,7 +83,7 @@ fn a_rota_escalates_from_the_person_on_call_and_the_calls_note_outlasts_its_node
 #[test]
 fn a_program_originates_and_transfers_to_a_rota() {
     let demo = Demo::start();
-    let ([a, _, c], [mut ann, mut ben, mut carla]) = phones(&demo, [1, 2, 3]);
+    let ([a, b, c, d, e], [mut ann, mut ben, mut carla, mut dora, mut eve]) = phones(&demo, [1, 2, 3, 1, 3]);
     put(&demo, "rotas/duty", &json!({"members": [c.number]}));
     let post = |path: &str, body: Value| {
         let path = format!("/v1/tenants/acme/calls{path}");
@@ -97,15 +97,21 @@ fn a_program_originates_and_transfers_to_a_rota() {
     ann.await_bye(&first);
     demo.await_no_calls(&a);
 
-    let mut out = ben.call(&a.number);
-    let taken = answer_next_call(&mut ann);
+    // The first two phones may still have a re-INVITE unread.
+    put(&demo, "rotas/duty", &json!({"members": [e.number]}));
+    demo.await_applied();
+    let mut out = ben.call(&d.number);
+    let taken = answer_next_call(&mut dora);
     ben.expect(&mut out, 200);
     let is_answered = |call: &Value| call["state"] == "answered";
     let call =
         eventually(SOON, "the call", || demo.items(1, "/v1/tenants/acme/calls").pop().filter(is_answered));
-    post(&format!("/{}/transfer", call["id"].as_str().expect("an ID")), json!({"rota": "duty"}));
-    answer_next_call(&mut carla);
-    ann.await_bye(&taken);
+    post(
+        &format!("/{}/transfer", call["id"].as_str().expect("an ID")),
+        json!({"rota": "duty", "party": b.number}),
+    );
+    answer_next_call(&mut eve);
+    dora.await_bye(&taken);
 }
 
 #[test]
