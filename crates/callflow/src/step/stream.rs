@@ -7,7 +7,7 @@ mod settings;
 
 use tandem_encoding::Record;
 
-use super::{Action, Event, Kind, ResourceRef, Step, StepSettings};
+use super::{Action, Event, Kind, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::{Message, Reason, message, reason};
@@ -109,16 +109,6 @@ impl Stream {
                 (state.is_streaming, state.transfer_to) = (false, to);
                 vec![Action::Checkpoint, dial(&state.transfer_to)]
             }
-        }
-    }
-}
-
-impl Step {
-    /// The settings of a `stream` step.
-    pub fn as_stream(&self) -> Option<&Stream> {
-        match &self.settings {
-            StepSettings::Stream(stream) => Some(stream),
-            _ => None,
         }
     }
 }
