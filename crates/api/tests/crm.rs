@@ -97,7 +97,12 @@ async fn a_user_adds_contacts_and_numbers_but_renames_no_caller() {
     };
     assert_eq!(add("acme", " Dana ", "+44 7700 900123").await.field("id"), "dana");
     assert_eq!(add("acme", "dana", "+442079460321").await.body["numbers"][1]["number"], "+442079460321");
-    assert_eq!(add("acme", "Eve", "+442079460999").await.field("id"), "eve");
+    let eve = json!({"name": "Eve", "numbers": [{"number": "+442079460999"}]});
+    for _ in 0..2 {
+        let key = [("idempotency-key", "k")];
+        let reply = node.request("POST", "/v1/tenants/acme/contacts", &user, Some(&eve), &key).await;
+        assert_eq!(reply.field("id"), "eve");
+    }
     add("acme", "Aaron", "+447700900123").await.assert_problem(409, "as Dana");
     add("acme", "Dana", "call me").await.assert_problem(422, "no phone number");
     assert_eq!(add("globex", "Dana", "+447700900123").await.status, 404);

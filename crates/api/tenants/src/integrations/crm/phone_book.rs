@@ -4,7 +4,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use tandem_api_core::api::Shared;
-use tandem_api_core::change::{JsonRequest, Upload};
+use tandem_api_core::change::{JsonRequest, Upload, execute, is_repeated};
 use tandem_api_core::freshness::ReadConsistency;
 use tandem_api_core::problem::Problem;
 use tandem_api_core::query::{Path, Query};
@@ -18,7 +18,7 @@ use tandem_sheets::ImportError;
 use tandem_sheets::contacts::{self, Merged};
 use tandem_state::config::{Contact, Resource};
 use tandem_state::crm::{CONTACTS_PER_TENANT_MAX, ContactNumber};
-use tandem_state::{Message, State, TenantId, e164, message};
+use tandem_state::{Command, Message, State, TenantId, e164, message};
 use utoipa::{IntoParams, ToSchema};
 
 /// The largest workbook or archive. It is small, because a compressed file can expand a thousandfold.
@@ -137,6 +137,10 @@ async fn add(
     for ContactNumber { number, .. } in &contact.numbers {
         let full = e164(rules.as_ref(), number).unwrap_or_else(|| number.clone());
         if let Some(known) = view.crms.contact_with_number(view, tenant, &full) {
+            if is_repeated(&session, key.as_ref()) {
+                let first = execute(&api, &session, key, Command::Configure { changes: Vec::new() }).await?;
+                return Ok(JsonResponse::ok(first.position, known.clone()));
+            }
             return Err(Problem::conflict(message!(
                 number_has_contact(number, name = known.display_name()),
                 "{number} is in the phone book already, as {name}"
