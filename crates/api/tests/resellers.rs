@@ -49,11 +49,16 @@ async fn get(node: &Node, path: &str, token: &str) -> Reply {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_direct_customers_special_prices_are_offered_to_no_reseller() {
     let (node, rita) = with_rita().await;
-    let deck = json!({"name": "special-acme", "currency": "GBP", "markup": {"on": "retail", "percent": "0"}});
-    let acme = json!({"name": "acme", "account": {"rate_deck": "special-acme"}});
-    node.apply(json!({"rate_decks": [deck], "tenants": [acme]})).await;
-    let offers = get(&node, "/v1/offers", &rita).await.body;
-    assert_eq!(offers["rate_decks"], json!([{"name": "retail", "currency": "GBP"}]));
+    for (special_for, offered) in [("", vec!["retail", "special-acme"]), ("acme", vec!["retail"])] {
+        let deck = json!({"name": "special-acme", "currency": "GBP", "special_for": special_for,
+            "markup": {"on": "retail", "percent": "0"}});
+        let acme = json!({"name": "acme", "account": {"rate_deck": "special-acme"}});
+        node.apply(json!({"rate_decks": [deck], "tenants": [acme]})).await;
+        let offers = get(&node, "/v1/offers", &rita).await.body;
+        let names =
+            offers["rate_decks"].as_array().unwrap().iter().map(|deck| deck["name"].as_str().unwrap());
+        assert_eq!(Vec::from_iter(names), offered);
+    }
     node.stop().await;
 }
 

@@ -22,14 +22,15 @@ export interface SpecialDeck {
 const stemOf = ({ name }: Customer, { reseller }: Deck) =>
   `${reseller ? `${reseller}.` : ""}special-${name}`.slice(0, STEM_MAX);
 
-const isSpecial = (customer: Customer, deck: Deck) =>
-  deck.name?.replace(/\.\d+$/, "") === stemOf(customer, deck) && Number(deck.markup?.percent) === 0;
+const isSpecial = ({ name }: Customer, deck: Deck) => deck.special_for === name && Number(deck.markup?.percent) === 0;
 
 /** A markup inherits SMS and stream prices, peak hours and classes, but neither `below_cost` nor the owner. */
-function newDeck(stem: string, { name: on = "", currency, below_cost, reseller }: Deck, taken: Deck[]): Deck {
+function newDeck(customer: Customer, base: Deck, taken: Deck[]): Deck {
+  const { name: on = "", currency, below_cost, reseller } = base;
+  const stem = stemOf(customer, base);
   let name = stem;
   for (let nth = 2; taken.some((one) => one.name === name); nth++) name = `${stem}.${nth}`;
-  return { name, currency, below_cost, reseller, markup: { on, percent: "0" } };
+  return { name, currency, below_cost, reseller, special_for: customer.name, markup: { on, percent: "0" } };
 }
 
 export function useSpecialDeck(customer: Customer): { special?: SpecialDeck; isImported?: boolean; error: unknown } {
@@ -40,7 +41,7 @@ export function useSpecialDeck(customer: Customer): { special?: SpecialDeck; isI
   const taken = useAll("/v1/rate-decks", { query: { q: stem }, enabled: stem !== "", live: false });
   const versions = useGet("/v1/rate-decks/{key}/versions", { path, enabled: base !== undefined, live: false }).data;
   if (!current || !taken.data) return { error: error ?? taken.error };
-  const deck = base ? current : newDeck(stem, current, taken.data);
+  const deck = base ? current : newDeck(customer, current, taken.data);
   const isImported = Boolean(base && versions?.items.length);
   return { special: { customer, base: base ?? current.name ?? "", deck }, isImported, error };
 }

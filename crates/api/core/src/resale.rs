@@ -31,19 +31,27 @@ pub fn is_deck_offered(view: &State, seller: &Tenant, deck: &RateDeck) -> bool {
         && users().all(|by| by.kind != Kind::Trunk)
         && tenants
             .map(|(_, tenant)| tenant)
-            .any(|tenant| is_own(tenant) || is_direct(tenant) && !is_special(deck, tenant))
-}
-
-/// Whether the deck is the one that the console makes for this customer's special prices. Its name may be cut short,
-/// and numbered.
-fn is_special(deck: &RateDeck, customer: &Tenant) -> bool {
-    let stem = deck.name.strip_prefix("special-").and_then(|rest| rest.split('.').next());
-    stem.is_some_and(|stem| customer.name.starts_with(stem))
-        && deck.markup.as_ref().is_some_and(|markup| markup.percent.is_zero())
+            .any(|tenant| is_own(tenant) || is_direct(tenant) && deck.special_for.is_none())
 }
 
 pub fn is_plan_offered(seller: &Tenant, plan: &Plan) -> bool {
     plan.currency == seller.currency && plan.is_sold_by(&seller.name)
+}
+
+/// The tenant that a reseller's `PUT` with this body would store.
+pub fn admit_customer(
+    session: &Session,
+    name: &str,
+    mut body: Map<String, Value>,
+) -> Result<Tenant, Problem> {
+    let customer = Customer::of(session, name)?;
+    customer.fill_defaults(&mut body);
+    let submitted = crate::resources::parse_body(Kind::Tenant, body, name.to_owned())?;
+    let wanted = customer.admit(submitted.typed::<Tenant>().clone())?;
+    if wanted.speech.as_ref().is_some_and(|speech| !speech.service.is_empty()) {
+        crate::guards::speech::check_selection(session, &wanted)?;
+    }
+    Ok(wanted)
 }
 
 /// A tenant that a reseller creates or changes.
@@ -77,7 +85,7 @@ impl<'a> Customer<'a> {
     }
 
     /// Gives an omitted currency or time zone the customer's current value, or else the reseller's.
-    pub fn fill_defaults(&self, body: &mut Map<String, Value>) {
+    fn fill_defaults(&self, body: &mut Map<String, Value>) {
         let like = self.former.unwrap_or(self.seller);
         for (field, value) in [("currency", &like.currency), ("timezone", &like.timezone)] {
             body.entry(field).or_insert_with(|| value.as_str().into());

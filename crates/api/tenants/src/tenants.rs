@@ -26,7 +26,7 @@ use tandem_api_core::lists::{Listed, Listing, Page};
 use tandem_api_core::page::{List, PageQuery};
 use tandem_api_core::problem::Problem;
 use tandem_api_core::query::Path;
-use tandem_api_core::resale::Customer;
+use tandem_api_core::resale::admit_customer;
 use tandem_api_core::resources::{self, MergePatch, Replacement, ResourceRow};
 use tandem_api_core::response::{JsonResponse, NoContent};
 use tandem_api_core::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
@@ -125,19 +125,13 @@ async fn replace(api: &Api, wanted: Replacement) -> Result<Warned<JsonResponse<V
     if wanted.session.is_operator() {
         return resources::replace(api, Kind::Tenant, wanted).await;
     }
-    let Replacement { mut session, idempotency_key: key, tenant, mut body, .. } = wanted;
+    let Replacement { mut session, idempotency_key: key, tenant, body, .. } = wanted;
     // On a stale view, a tenant that another node has just created would look like an unused name. A conditional write
     // has a current view, and must keep it.
     if !session.preconditions.is_conditional() {
         session.view = api.consistent_view().await?;
     }
-    let customer = Customer::of(&session, &tenant)?;
-    customer.fill_defaults(&mut body);
-    let submitted = resources::parse_body(Kind::Tenant, body, tenant.clone())?;
-    let wanted = customer.admit(submitted.typed::<Tenant>().clone())?;
-    if wanted.speech.as_ref().is_some_and(|speech| !speech.service.is_empty()) {
-        tandem_api_core::guards::speech::check_selection(&session, &wanted)?;
-    }
+    let wanted = admit_customer(&session, &tenant, body)?;
     resources::store(api, &session, key, (tenant, Box::new(wanted)), None).await
 }
 

@@ -77,6 +77,12 @@ pub struct RateDeck {
     #[n(79, since = 5)]
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reseller: String,
+    /// Special prices of. The customer for whom these prices are made. No reseller can choose such a deck for its own
+    /// customers. If omitted, an existing deck keeps its value, and `""` removes it. Example: `"acme"`.
+    #[n(401, since = 7)]
+    #[field(kept)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub special_for: Option<String>,
 }
 
 /// The most pairs in `import_map`, and the most bytes of each.
@@ -112,6 +118,9 @@ impl Resource for RateDeck {
         check_name("name", &self.name)?;
         if !self.reseller.is_empty() {
             check_name("reseller", &self.reseller)?;
+        }
+        if let Some(customer) = self.special_for.as_ref().filter(|name| !name.is_empty()) {
+            check_name("special_for", customer)?;
         }
         check_currency(&self.currency)?;
         if self.rates.len() > RATES_MAX {

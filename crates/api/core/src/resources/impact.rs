@@ -5,18 +5,18 @@ use std::sync::Arc;
 use axum::http::Method;
 use serde::Deserialize;
 use tandem_state::commerce::ownership::is_ownable;
-use tandem_state::config::{ConfigChange, DynResource, Kind, Tenant};
+use tandem_state::config::{ConfigChange, DynResource, Kind};
 use utoipa::ToSchema;
 
 use super::completion::complete;
 use super::rights::{kind_of, roles_of};
-use super::{Fields, MergePatch, PROVIDER, admit, owner, parse_body, visible};
+use super::{Fields, MergePatch, PROVIDER, admit, owner, visible};
 use crate::api::{Api, Shared};
 use crate::change::JsonRequest;
 use crate::idempotency::Repeatable;
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::resale::Customer;
+use crate::resale::admit_customer;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -145,7 +145,7 @@ impl TriedChange {
             }
         };
         let (mut one, released) = match kind {
-            Kind::Tenant if !session.is_operator() => (as_customer(session, key, body, earlier)?, None),
+            Kind::Tenant if !session.is_operator() => (as_customer(session, &key, body, earlier)?, None),
             _ => admit(session, kind, (&tenant, key), body)?,
         };
         Ok(released.into_iter().chain(complete(session, &tenant, &mut *one)?).collect())
@@ -177,14 +177,11 @@ impl TriedChange {
 /// A reseller's customer with these settings. It may get a deck or a plan that an `earlier` change makes.
 fn as_customer(
     session: &Session,
-    name: String,
-    mut body: Fields,
+    name: &str,
+    body: Fields,
     earlier: &[ConfigChange],
 ) -> Result<Box<DynResource>, Problem> {
     let mut drafted = session.clone();
     drafted.view = Arc::new(crate::warnings::report(session, &session.view).preview(earlier.iter())?);
-    let customer = Customer::of(&drafted, &name)?;
-    customer.fill_defaults(&mut body);
-    let submitted = parse_body(Kind::Tenant, body, name)?;
-    Ok(Box::new(customer.admit(submitted.typed::<Tenant>().clone())?))
+    Ok(Box::new(admit_customer(&drafted, name, body)?))
 }
