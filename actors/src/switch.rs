@@ -136,8 +136,13 @@ impl Switch {
     }
 
     /// The first destinations that a change puts below cost.
-    pub fn new_losses(&self, before: &State, change: &impact::Change<'_>) -> Vec<Loss> {
-        impact::new_losses(&self.handles.client.env.context(before), change)
+    pub fn new_losses(
+        &self,
+        before: &State,
+        change: &impact::Change<'_>,
+        is_over: &dyn Fn() -> bool,
+    ) -> Vec<Loss> {
+        impact::new_losses(&self.handles.client.env.context(before), change, is_over)
     }
 
     /// Visits the destinations that are sold below cost at a time, while `visit` returns true.

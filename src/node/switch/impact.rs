@@ -22,8 +22,9 @@ pub(super) fn of_trial(switch: &Switch, trial: Trial<'_>) -> ImpactView {
     };
     let change = Change { after, rates, at, seller };
     let has_losses = is_of_provider && seller == Seller::Provider;
-    let losses = if has_losses { switch.new_losses(before, &change) } else { Vec::new() };
-    let impact = switch.impact(before, &change, cdrs, is_over);
+    let mut impact = switch.impact(before, &change, cdrs, is_over);
+    let losses = if has_losses { switch.new_losses(before, &change, is_over) } else { Vec::new() };
+    impact.is_cut_short |= has_losses && is_over();
     let has_money = seller != Seller::Nobody;
     let mut tenants: Vec<TenantImpactView> =
         impact.tenants.iter().map(|(id, sums)| tenant_view(before, *id, sums, has_money)).collect();

@@ -7,14 +7,14 @@ mod stand_in;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use tandem_state::billing::money::Money;
 use tandem_state::{Cause, Cdr, ClusterTime, FileHash, State, TenantId};
 
 use super::explain::CallDestination;
 use super::rating::LoadedRates;
-use super::rating::below_cost::{Loss, visit_losses};
+use super::rating::below_cost::{self, Loss};
 use crate::context::NodeContext;
 use crate::machine::Now;
 pub use past_call::{PastCall, WINDOW_MS};
@@ -127,20 +127,10 @@ pub fn of_change(
 }
 
 /// The first destinations that the change puts below cost, whether or not anybody has called them.
-pub fn new_losses(ctx: &NodeContext<'_>, change: &Change<'_>) -> Vec<Loss> {
+pub fn new_losses(ctx: &NodeContext<'_>, change: &Change<'_>, is_over: &dyn Fn() -> bool) -> Vec<Loss> {
     let local = StandIn { node: ctx.local, rates: change.rates };
     let before = NodeContext { local: &local, now: Now { cluster: change.at, ..ctx.now }, ..*ctx };
-    let key = |loss: &Loss| (loss.deck.clone(), loss.prefix.clone(), loss.tenants.first().cloned());
-    let (mut known, mut new) = (BTreeSet::new(), Vec::new());
-    visit_losses(&before, &mut |loss| {
-        known.insert(key(&loss));
-        true
-    });
-    visit_losses(&NodeContext { view: change.after, ..before }, &mut |loss| {
-        new.extend((!known.contains(&key(&loss))).then_some(loss));
-        new.len() < LISTED_MAX
-    });
-    new
+    below_cost::new_losses((&before, &NodeContext { view: change.after, ..before }), LISTED_MAX, is_over)
 }
 
 impl Impact {

@@ -197,10 +197,24 @@ fn a_change_names_the_destinations_that_it_puts_below_cost_although_nobody_has_c
         vec![put::<RateDeck>("", json!({"name": "a", "currency": "GBP", "rates": rates}))]
     };
     let (node, before) = (Node::default(), changed(&provider(), costs(&["+447"])));
-    let after = &changed(&before, costs(&["+447", "+448"]));
-    let change = Change { after, rates: &[], at: ClusterTime(NOW), seller: Seller::Provider };
-    let losses = new_losses(&node.context(&before, NOW), &change);
-    assert_eq!(Vec::from_iter(losses.iter().map(|loss| &*loss.prefix)), ["+448"]);
+    let able =
+        |deck: &str| acme(json!({"name": "able", "domain": "able.example", "account": {"rate_deck": deck}}));
+    let with_able = changed(&before, vec![deck("dear", "0.2"), able("dear")]);
+    for (before, changes, is_over, expected) in [
+        (&before, costs(&["+447", "+448"]), false, vec![r#"+448 ["acme"]"#]),
+        (&before, costs(&["+447", "+448"]), true, vec![]),
+        (&before, costs(&["+447", "+4479"]), false, vec![]),
+        (&before, vec![able("retail")], false, vec![]),
+        (&with_able, vec![able("retail")], false, vec![r#"+447 ["able"]"#]),
+    ] {
+        let after = &changed(before, changes);
+        let change = Change { after, rates: &[], at: ClusterTime(NOW), seller: Seller::Provider };
+        let losses = new_losses(&node.context(before, NOW), &change, &|| is_over);
+        assert_eq!(
+            Vec::from_iter(losses.iter().map(|loss| format!("{} {:?}", loss.prefix, loss.tenants))),
+            expected
+        );
+    }
 }
 
 #[test]

@@ -28,21 +28,52 @@ pub struct Loss {
 
 /// Visits each loss at `ctx.now`, by deck and prefix, while `visit` returns true.
 pub fn visit_losses(ctx: &NodeContext<'_>, visit: &mut dyn FnMut(Loss) -> bool) {
-    let mut offers = BTreeMap::<(&str, Vec<&str>), Offer<'_>>::new();
-    let tenants = ctx.view.index().by_name.values().filter_map(|id| ctx.view.tenant(*id));
-    for tenant in tenants.filter(|tenant| tenant.reseller.is_empty()) {
-        let name = tenant.account.as_deref().map_or("", |terms| &terms.rate_deck);
-        let Some(deck) = ctx.view.find::<RateDeck>(TenantId::PROVIDER, name) else { continue };
-        let trunks: Vec<&Trunk> =
-            ctx.view.index().trunks.shared().filter(|one| one.serves(&tenant.name)).collect();
-        let key = (name, trunks.iter().map(|trunk| trunk.name.as_str()).collect());
-        offers.entry(key).or_insert(Offer { deck, trunks, tenants: Vec::new() }).tenants.push(tenant);
-    }
-    for offer in offers.values() {
+    for offer in Offer::all(ctx) {
         let prefixes = offer.prefixes(ctx);
-        if !prefixes.iter().filter_map(|prefix| offer.loss(ctx, prefix)).all(&mut *visit) {
+        let losses = prefixes.iter().filter_map(|prefix| offer.loss(ctx, prefix));
+        if !losses.map(|loss| loss.of(offer.tenants.iter().copied())).all(&mut *visit) {
             return;
         }
+    }
+}
+
+/// The first `most` losses of `after`, each with those of its customers on whom `before` does not make it. The scan
+/// stops when `is_over` says so.
+pub fn new_losses(
+    (before, after): (&NodeContext<'_>, &NodeContext<'_>),
+    most: usize,
+    is_over: &dyn Fn() -> bool,
+) -> Vec<Loss> {
+    let former = Offer::all(before);
+    let places = former.iter().enumerate();
+    let by_tenant: BTreeMap<&str, (usize, &Offer<'_>)> =
+        places.clone().flat_map(|place| place.1.tenants.iter().map(move |one| (&*one.name, place))).collect();
+    let mut new = Vec::new();
+    for offer in Offer::all(after) {
+        // A new customer adds no loss to a deck that has it already.
+        let like = places.clone().find(|(_, other)| other.deck.name == offer.deck.name);
+        let mut groups = BTreeMap::<Option<usize>, (Option<&Offer<'_>>, Vec<&Tenant>)>::new();
+        for tenant in &offer.tenants {
+            let (place, was) = by_tenant.get(&*tenant.name).copied().or(like).unzip();
+            groups.entry(place).or_insert((was, Vec::new())).1.push(tenant);
+        }
+        for prefix in offer.prefixes(after) {
+            if new.len() == most || is_over() {
+                return new;
+            }
+            let Some(loss) = offer.loss(after, &prefix) else { continue };
+            let hit =
+                groups.values().filter(|(was, _)| was.is_none_or(|was| was.loss(before, &prefix).is_none()));
+            let loss = loss.of(hit.flat_map(|(_, tenants)| tenants).copied());
+            new.extend((!loss.tenants.is_empty()).then_some(loss));
+        }
+    }
+    new
+}
+
+impl Loss {
+    fn of<'a>(self, tenants: impl Iterator<Item = &'a Tenant>) -> Loss {
+        Loss { tenants: tenants.map(|tenant| tenant.name.clone()).collect(), ..self }
     }
 }
 
@@ -53,7 +84,22 @@ struct Offer<'a> {
     tenants: Vec<&'a Tenant>,
 }
 
-impl Offer<'_> {
+impl<'a> Offer<'a> {
+    /// Those of the provider's direct customers, by deck.
+    fn all(ctx: &NodeContext<'a>) -> Vec<Offer<'a>> {
+        let mut offers = BTreeMap::<(&str, Vec<&str>), Offer<'a>>::new();
+        let tenants = ctx.view.index().by_name.values().filter_map(|id| ctx.view.tenant(*id));
+        for tenant in tenants.filter(|tenant| tenant.reseller.is_empty()) {
+            let name = tenant.account.as_deref().map_or("", |terms| &terms.rate_deck);
+            let Some(deck) = ctx.view.find::<RateDeck>(TenantId::PROVIDER, name) else { continue };
+            let trunks: Vec<&Trunk> =
+                ctx.view.index().trunks.shared().filter(|one| one.serves(&tenant.name)).collect();
+            let key = (name, trunks.iter().map(|trunk| trunk.name.as_str()).collect());
+            offers.entry(key).or_insert(Offer { deck, trunks, tenants: Vec::new() }).tenants.push(tenant);
+        }
+        offers.into_values().collect()
+    }
+
     /// Each prefix at which a price, a cost or the set of trunks can change.
     fn prefixes(&self, ctx: &NodeContext<'_>) -> BTreeSet<String> {
         let find = |name: &str| ctx.view.find::<RateDeck>(TenantId::PROVIDER, name);
@@ -71,6 +117,7 @@ impl Offer<'_> {
         all
     }
 
+    /// It names no tenants yet.
     fn loss(&self, ctx: &NodeContext<'_>, prefix: &str) -> Option<Loss> {
         let tenant = self.tenants.first()?;
         // A rate that depends on the caller ID is that of a caller in the customers' country.
@@ -102,7 +149,7 @@ impl Offer<'_> {
             trunk: trunk.name.clone(),
             cost: cost.rate,
             cost_currency: cost.currency,
-            tenants: self.tenants.iter().map(|tenant| tenant.name.clone()).collect(),
+            tenants: Vec::new(),
             is_refused: !self.deck.below_cost,
         })
     }
