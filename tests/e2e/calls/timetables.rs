@@ -144,7 +144,7 @@ fn a_bell_rings_at_its_time_on_every_phone_although_the_leader_is_lost() {
 }
 
 #[test]
-fn a_recorded_emergency_page_passes_dnd_and_ends_another_page() {
+fn a_recorded_emergency_page_passes_dnd_ends_another_page_and_blocks_intercom_calls() {
     let demo = Demo::start();
     let ([_, _, c, d], [mut office, mut head, mut class, mut quiet]) = phones(&demo, [1, 2, 3, 2]);
     upload(&demo, "lockdown");
@@ -166,8 +166,35 @@ fn a_recorded_emergency_page_passes_dnd_and_ends_another_page() {
     head.expect(&mut alarm, 200);
     class.await_bye(&listening);
     office.await_bye(&page);
+    let mut intercom = office.call(&format!("*80{}", c.number));
+    office.expect(&mut intercom, 486);
     let (first, second) = (auto_answer(&mut quiet, SOON), auto_answer(&mut class, SOON));
     head.await_bye(&alarm);
     quiet.await_bye(&first);
     class.await_bye(&second);
+    demo.await_no_calls(&c);
+    let mut intercom = office.call(&format!("*80{}", c.number));
+    auto_answer(&mut class, SOON);
+    office.expect(&mut intercom, 200);
+}
+
+#[test]
+fn a_queue_passes_over_an_agent_in_quiet_hours_without_a_miss() {
+    let demo = Demo::start();
+    let ([_, b, c], [mut ann, mut ben, mut carla]) = phones(&demo, [1, 2, 3]);
+    let agents = json!([{"extension": b.number, "tier": 1}, {"extension": c.number, "tier": 2}]);
+    let queues = json!([{"name": "desk", "agents": agents, "pause_after_misses": 1}]);
+    let numbers = json!([{"number": "660", "to": {"queue": "desk"}}]);
+    demo.apply(&json!({"tenants": [{"name": "acme", "queues": queues, "numbers": numbers}]}));
+    for (quiet, agent) in
+        [(json!({"hours": {"open": ["Mon-Sun 00:00-24:00"]}}), &mut carla), (json!({}), &mut ben)]
+    {
+        put(&demo, &format!("reach/{}", b.number), &json!({"quiet_hours": quiet}));
+        demo.await_applied();
+        let mut out = ann.call("660");
+        ann.expect(&mut out, 200);
+        let answered = answer_next_call(agent);
+        ann.hang_up(&mut out);
+        agent.await_bye(&answered);
+    }
 }

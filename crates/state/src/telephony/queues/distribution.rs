@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use tandem_callflow::{QueueStepState, StepState, reason};
 
 use super::log::{QueueCall, QueueResult};
-use super::misses::is_blocked;
+use super::misses::{found_quiet, is_blocked};
 use super::offers::next_offer;
 use super::old_system;
 use crate::apply::ApplyStep;
@@ -271,8 +271,10 @@ impl Queues {
         }
         queued.unanswered_offers = unanswered_offers;
         let QueueStage::Offered(to) = &queued.stage else { return queued };
-        let by: Vec<String> =
-            to.iter().filter(|agent| !is_blocked(common, calls, call, agent)).cloned().collect();
+        let has_rung = |agent: &&String| {
+            !is_blocked(common, calls, call, agent) && found_quiet(common, call, agent).is_none()
+        };
+        let by: Vec<String> = to.iter().filter(has_rung).cloned().collect();
         queued.stage = QueueStage::Waiting;
         by.iter()
             .for_each(|agent| self.record_missed_offer(common, step, (call.tenant, &queued.queue), agent));

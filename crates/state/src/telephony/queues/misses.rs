@@ -5,13 +5,15 @@ use crate::apply::ApplyStep;
 use crate::calls::{Attempt, Call, Calls, Cause};
 use crate::config::{Common, Queue};
 use crate::event::{EventKind, QueueEventKind};
-use crate::ids::TenantId;
+use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::dialled::e164;
 
 /// How long an agent is skipped after a missed offer. The time doubles with each consecutive miss.
 const MISSED_MS: u64 = 10_000;
 /// The upper limit of that backoff.
 const MISSED_MS_MAX: u64 = 320_000;
+/// How long a caller passes over an agent who is in quiet hours.
+const QUIET_MS: u64 = 60_000;
 /// The most consecutive misses that are counted.
 pub(super) const MISSES_MAX: u32 = 10;
 /// The reason of a pause after `pause_after_misses`.
@@ -96,7 +98,9 @@ impl Queues {
                 matches!(end.cause, Cause::Busy | Cause::Declined | Cause::NoAnswer)
                     && Some(end.at.plus_ms(CLOCK_LAG_MS)) >= offered
             });
-        is_rejection && !is_blocked_as_anonymous(common, call, agent)
+        is_rejection
+            && !is_blocked_as_anonymous(common, call, agent)
+            && found_quiet(common, call, agent).is_none()
     }
 }
 
@@ -119,11 +123,25 @@ pub(super) fn is_blocked(common: &Common, calls: &Calls, call: &Call, agent: &st
 /// Only the call's owner knows that a caller withholds a number. It shows as an attempt that was declined without
 /// ringing, for an agent who blocks anonymous callers.
 fn is_blocked_as_anonymous(common: &Common, call: &Call, agent: &str) -> bool {
-    let has_not_rung = |attempt: &Attempt| {
-        attempt.end.as_ref().is_some_and(|end| end.cause == Cause::Declined && end.at == attempt.start)
-    };
     common.extension(call.tenant, agent).is_some_and(|extension| extension.refuses(""))
-        && last_attempt(call, agent).is_some_and(has_not_rung)
+        && refused_unrung(call, agent, Cause::Declined).is_some()
+}
+
+/// When the caller's last offer to the agent has met quiet hours. Only the call's owner reads the calendar, so they show
+/// as an attempt that was busy without ringing.
+pub(super) fn found_quiet(common: &Common, call: &Call, agent: &str) -> Option<ClusterTime> {
+    common.extension(call.tenant, agent)?.quiet_hours.as_ref()?;
+    refused_unrung(call, agent, Cause::Busy)
+}
+
+/// Whether the caller has met the agent's quiet hours so recently that another offer is useless.
+pub(super) fn is_still_quiet(common: &Common, call: &Call, agent: &str) -> bool {
+    found_quiet(common, call, agent).is_some_and(|at| common.time.since_ms(at) < QUIET_MS)
+}
+
+fn refused_unrung(call: &Call, agent: &str, cause: Cause) -> Option<ClusterTime> {
+    let attempt = last_attempt(call, agent)?;
+    attempt.end.as_ref().filter(|end| end.cause == cause && end.at == attempt.start).map(|end| end.at)
 }
 
 fn last_attempt<'a>(call: &'a Call, agent: &str) -> Option<&'a Attempt> {

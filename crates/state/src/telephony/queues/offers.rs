@@ -1,6 +1,6 @@
 //! Chooses the next caller of a queue, and the agents to ring for it.
 
-use super::misses::is_blocked;
+use super::misses::{is_blocked, is_still_quiet};
 use super::{Queued, legacy, old_system};
 use crate::calls::{Call, LegDirection, LegRecord};
 use crate::config::{Queue, QueueAgent, QueueStrategy};
@@ -50,6 +50,7 @@ pub(super) fn next_offer(state: &State, tenant: TenantId, name: &str) -> Option<
             idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
         let willing =
             skilled.filter(|agent| !is_blocked(&state.common, &state.calls, call, &agent.extension));
+        let willing = willing.filter(|agent| !is_still_quiet(state, call, &agent.extension));
         let willing = willing.filter(|agent| !old_system::would_loop(state, call, &agent.extension));
         let willing = willing.filter(|agent| !calls_from_only_phone(state, call, &agent.extension));
         let to = select_agents(state, (tenant, queue), queued, willing.collect());

@@ -494,6 +494,21 @@ fn a_withheld_number_that_an_agent_blocks_is_not_a_missed_offer() {
 }
 
 #[test]
+fn quiet_hours_are_no_missed_offer_and_the_caller_tries_again_after_a_minute() {
+    let mut run = Run::at_version_5(queue(&["101"]));
+    run.0.common.apply_version = 7;
+    let quiet_hours = serde_json::from_str(r#"{"hours": {"open": ["Mon-Fri 09:00-12:00"]}}"#).unwrap();
+    let own = crate::config::Extension { quiet_hours, ..extension("101") };
+    let queue = Queue { pause_after_misses: Some(1), ..queue(&["101"]) };
+    run.at(1_500, configure(vec![ConfigChange::put("acme", own), ConfigChange::put("acme", queue)]));
+    assert_eq!(run.at(2_000, caller(11)), ["11 joined", "11 offered to 101"]);
+    let quiet = with_attempt(unanswered(11, 1), failed(2_050, 2_050, Cause::Busy));
+    assert_eq!(run.at(2_100, quiet), ["11 missed by "]);
+    assert_eq!(run.at(30_000, Command::Tick), [""; 0]);
+    assert_eq!(run.at(62_100, Command::Tick), ["11 offered to 101"]);
+}
+
+#[test]
 fn an_agents_time_counts_from_joining_the_first_queue_to_leaving_the_last() {
     let mut run = Run::at_version_5(queue(&[]));
     let put = |agents: &[&str]| configure(vec![ConfigChange::put("acme", queue(agents))]);
