@@ -286,6 +286,7 @@ impl Trash {
                 DeletedResource::Contact(one) => held.contacts.push(one.as_ref()),
                 DeletedResource::VoicemailMessage(one) => held.messages.push(one.as_ref()),
                 DeletedResource::Object(one) => held.greetings.push(one.as_ref()),
+                DeletedResource::ScheduledCall(one) => held.scheduled_calls.push(one.as_ref()),
                 _ => {}
             }
         }

@@ -61,7 +61,7 @@ impl Person {
             || recording.participants.iter().any(|number| self.is_in(number))
     }
 
-    fn is_scheduled_in(&self, call: &ScheduledCall) -> bool {
+    pub(crate) fn is_scheduled_in(&self, call: &ScheduledCall) -> bool {
         let is_target = matches!(&call.to, ScheduledTarget::Number(number) if self.is_in(number));
         is_target
             || self.is_in(&call.calls)

@@ -8,7 +8,7 @@ use tandem_encoding::encode;
 use super::{DeletedResource, MIB, Trash, TrashEntry, TrashItem, legacy};
 use crate::billing::Billing;
 use crate::command::Principal;
-use crate::config::{Common, ConfigChange, Kind, Reference};
+use crate::config::{Common, ConfigChange, Kind, Reference, ScheduledCall};
 use crate::ids::TenantId;
 use crate::shares::{Share, TenantShares};
 use crate::tables::{State, TableTerms};
@@ -32,9 +32,9 @@ enum Kept {
 fn kept(kind: Kind) -> Kept {
     match kind {
         // Credentials, and work that would be late after a restore.
-        Kind::Token | Kind::Subscription | Kind::Mail | Kind::InstantMessage | Kind::ScheduledCall => {
-            Kept::Never
-        }
+        Kind::Token | Kind::Subscription | Kind::Mail | Kind::InstantMessage => Kept::Never,
+        // Only those with a timetable.
+        Kind::ScheduledCall => Kept::NotAlone,
         // The trash has events, which other roles read.
         Kind::LegalHold => Kept::Never,
         Kind::VoicemailMessage => Kept::WithRoom,
@@ -206,9 +206,17 @@ fn collect(state: &State, tenant: &str, kind: Kind, key: &str) -> Option<(TrashE
         let dependents = dependents.filter_map(|by| DeletedResource::find(state, owner, by.kind, &by.key));
         std::iter::once(DeletedResource::find(state, owner, kind, key)?).chain(dependents).collect()
     };
-    resources.retain(|one| kept(one.kind()) != Kept::Never);
+    resources.retain_mut(|one| match one {
+        DeletedResource::ScheduledCall(call) => {
+            *call = Arc::new(ScheduledCall::clone(call).between_occurrences());
+            call.repeats.is_some()
+        }
+        _ => kept(one.kind()) != Kept::Never,
+    });
     // Every other type is listed after the types that it refers to.
-    resources.sort_by_key(|one| one.audio().is_some() || one.greeting_of().is_some());
+    resources.sort_by_key(|one| {
+        (one.kind() == Kind::ScheduledCall, one.audio().is_some() || one.greeting_of().is_some())
+    });
     let items: Vec<TrashItem> = resources.into_iter().map(|one| TrashItem::new(state, owner, one)).collect();
     let size = items
         .iter()

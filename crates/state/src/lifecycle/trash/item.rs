@@ -139,6 +139,7 @@ impl DeletedResource {
             Self::Contact(contact) => contact.numbers.iter().any(|one| person.is_in(&one.number)),
             Self::VoicemailMessage(message) => person.has_message(message),
             Self::Object(file) => person.has_greeting(file),
+            Self::ScheduledCall(call) => person.is_scheduled_in(call),
             _ => false,
         }
     }

@@ -101,6 +101,26 @@ fn an_extension_returns_with_its_voicemail_which_is_not_announced_again() {
 }
 
 #[test]
+fn a_timetable_returns_with_its_extension_or_tenant_but_a_single_call_does_not() {
+    use crate::config::ScheduledCall;
+    let deletions: [fn(&mut State) -> u64; 2] =
+        [|state| delete::<Extension>(state, "101"), |state| delete::<Tenant>(state, "acme")];
+    for deletion in deletions {
+        let mut state = office().at_version(7);
+        let calls =
+            [("daily", json!({"times": ["Mon-Fri 07:00"]})), ("once", json!(null))].map(|(id, repeats)| {
+                let call =
+                    json!({"id": id, "calls": "101", "at": "2027-01-11T07:00:00Z", "repeats": repeats});
+                ConfigChange::put("acme", serde_json::from_value::<ScheduledCall>(call).unwrap())
+            });
+        change(&mut state, calls.to_vec());
+        let id = deletion(&mut state);
+        restored(&mut state, id);
+        assert_eq!(Vec::from_iter(state.all_of::<ScheduledCall>(ACME).map(|one| &*one.id)), ["daily"]);
+    }
+}
+
+#[test]
 fn a_tenant_returns_from_a_snapshot_with_its_id_account_and_did_but_without_tokens() {
     let mut state = office();
     state.billing.start_books(&state.common, ACME);

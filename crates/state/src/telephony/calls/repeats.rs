@@ -78,12 +78,13 @@ impl Occurrence {
 }
 
 impl ScheduledCall {
-    pub(super) fn between_occurrences(self) -> ScheduledCall {
+    pub(crate) fn between_occurrences(self) -> ScheduledCall {
         ScheduledCall { due: None, tries: 0, dispatched_at: None, call: None, ..self }
     }
 }
 
-/// A timetable must not vanish with its prompt or its holiday list, or lose its paging group. Only an extension's own calls go with it.
+/// A timetable must not vanish with its prompt or its holiday list, or lose its paging group. Only an extension's own
+/// calls go with it.
 pub(super) fn removal_blocker(state: &State, tenant: TenantId, kind: Kind, key: &str) -> Option<String> {
     let own = Reference { kind, key: key.to_owned() };
     let calls = state.referring_to(tenant, &own).filter(|by| by.kind == Kind::ScheduledCall);
