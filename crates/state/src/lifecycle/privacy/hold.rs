@@ -81,6 +81,11 @@ impl Resource for LegalHold {
         true
     }
 
+    /// Pruning must not lift a hold, because its CDRs would expire at once.
+    fn is_ordered(&self, _: &crate::State, _: TenantId) -> bool {
+        true
+    }
+
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         if !self.number.is_empty() {

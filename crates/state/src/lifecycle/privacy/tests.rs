@@ -250,6 +250,13 @@ fn with_hold(fields: serde_json::Value) -> State {
     state
 }
 
+#[test]
+fn pruning_lifts_no_legal_hold() {
+    let file = serde_json::from_value(json!({"legal_holds": []})).unwrap();
+    let plan = diff::plan(&file, &with_hold(json!({"number": DANA})), true, &FakeEnv).unwrap();
+    assert_eq!(plan.lines, [""; 0]);
+}
+
 fn finish_last_erasure(state: &mut State) {
     let id = state.privacy.last_erasure();
     commit(state, PrivacyAction::Report(id, Vec::new()));
