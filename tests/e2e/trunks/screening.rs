@@ -113,6 +113,24 @@ fn rules_block_withhold_and_report_the_callers_of_carriers_and_never_an_emergenc
 }
 
 #[test]
+fn a_rule_reports_the_forwarded_call_that_it_would_block() {
+    let demo = Demo::start();
+    let mut acme = tenants();
+    let forward = json!({"always": "+12025550100"});
+    acme[0]["extensions"] = json!([{"number": "900", "password": "plum-kettle-900", "forward": forward}]);
+    let rules = json!([{"name": "trial", "numbers": [DID], "action": "report"}]);
+    demo.apply(&json!({"trunks": [trunk(&demo, "carrier", 91)], "tenants": acme, "caller_screening": rules}));
+    let mut pstn = carrier(&demo, 91);
+    let mut ann = Phone::registered(&demo, &demo.account_of("acme", "101"), 1);
+    let mut out = ann.call("900");
+    let mut inc = pstn.ring_incoming();
+    pstn.answer(&mut inc, 486, "Busy Here");
+    ann.expect(&mut out, 486);
+    assert_eq!(screened(&demo, 1), ["trial busy"]);
+    assert_eq!(demo.items(1, "/v1/cdrs")[0]["network_number"], DID);
+}
+
+#[test]
 fn an_imported_list_blocks_on_each_node_also_a_pbx_until_it_is_rolled_back() {
     let demo = Demo::start();
     let office =

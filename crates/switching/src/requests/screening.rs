@@ -12,7 +12,7 @@ use super::{NewCall, RequestHandler};
 use crate::context::NodeContext;
 use crate::endpoint::{Request, relay};
 use crate::metric::Count;
-use crate::routing::screening::Screened;
+use crate::routing::screening::{Screened, note_rule};
 use crate::routing::trunks::lookup::{Lookup, Verdict};
 use crate::routing::trunks::{CallerNumbers, TrunkLine};
 use crate::routing::{Route, caller_id, pbx};
@@ -63,11 +63,6 @@ pub(super) fn may_be_emergency_service(ctx: &NodeContext<'_>, tenant: TenantId, 
 /// The line of the carrier that an outbound call tries first.
 pub(super) fn first_line(route: &Route) -> Option<&Arc<TrunkLine>> {
     route.targets.first()?.trunk_line.as_ref().filter(|_| route.direction == CallDirection::Outbound)
-}
-
-fn note_rule(line: Option<&mut Arc<TrunkLine>>, rule: &str) {
-    let provenance = line.and_then(|line| Arc::make_mut(line).provenance.as_mut());
-    provenance.into_iter().for_each(|provenance| rule.clone_into(&mut provenance.screened_by));
 }
 
 impl RequestHandler {

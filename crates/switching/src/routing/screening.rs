@@ -1,10 +1,13 @@
 //! Finds the screening rule that a caller ID matches (decision 0200).
 
+use std::sync::Arc;
+
 use tandem_state::calls::Provenance;
 use tandem_state::config::{ScreeningAction, ScreeningRule, ScreeningVersion, Trunk};
 use tandem_state::{FileHash, State, TenantId};
 
 use super::numbering_plan;
+use super::trunks::TrunkLine;
 use crate::context::NodeContext;
 
 /// No national number is shorter.
@@ -69,6 +72,20 @@ impl<'a> Screened<'a> {
             trunk.tenant.is_none() && is_numeric && is_placed
         })
     }
+}
+
+/// Names the rule that has matched in the call's CDR.
+pub(crate) fn note_rule(line: Option<&mut Arc<TrunkLine>>, rule: &str) {
+    let provenance = line.and_then(|line| Arc::make_mut(line).provenance.as_mut());
+    provenance.into_iter().for_each(|provenance| rule.clone_into(&mut provenance.screened_by));
+}
+
+/// Screens a forward, a transfer or a scheduled call to a carrier. Returns whether no rule blocks it.
+pub(crate) fn passes(ctx: &NodeContext<'_>, line: Option<&mut Arc<TrunkLine>>) -> bool {
+    let provenance = line.as_ref().and_then(|line| line.provenance.as_deref());
+    let Some(rule) = provenance.and_then(|one| Screened::outbound(one, &[]).rule(ctx)) else { return true };
+    note_rule(line, &rule.name);
+    rule.action != ScreeningAction::Block
 }
 
 /// The lists that a node must load: the latest of each rule, and the one to which a rollback returns.

@@ -304,7 +304,10 @@ fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> C
         summary: None,
         account_code: if is_pstn { call.timeline.account_code().to_owned() } else { String::new() },
         verification: call.verification.filter(|_| direction == CallDirection::Inbound),
-        provenance: call.provenance.clone().filter(|_| !attempt.is_stream()),
+        provenance: call.provenance.clone().filter(|_| {
+            !attempt.is_stream()
+                && (call.direction != CallDirection::Internal || direction == CallDirection::Outbound)
+        }),
     }
 }
 

@@ -112,8 +112,8 @@ impl State {
         Ok(Reply::Done)
     }
 
-    /// Ends a call. Only the parts of the last change that outlive the call are applied: its attempts, its timeline and its
-    /// event.
+    /// Ends a call. Only the parts of the last change that outlive the call are applied: its attempts, timeline,
+    /// provenance and event.
     pub(crate) fn end_call(
         &mut self,
         step: &mut ApplyStep<'_>,
@@ -128,6 +128,7 @@ impl State {
         merge_attempts(&mut call, &change.attempts, step.now);
         ignore_unconfirmed_answer(self, &mut call);
         change.timeline.iter().for_each(|timeline| call.timeline.merge(timeline));
+        super::Provenance::merge(&mut call.provenance, change.provenance.as_deref());
         // The call ends anyway, and is not charged beyond its reservation.
         let is_paid =
             |call: &mut Call| self.billing.check_credit(&self.common, &self.commerce, former, call).is_ok();
@@ -218,7 +219,7 @@ pub(crate) fn validate_change(
     }
     call.verification = call.verification.or(change.verification);
     call.inbound_rate = call.inbound_rate.take().or_else(|| change.inbound_rate.clone());
-    call.provenance = call.provenance.take().or_else(|| Some(change.provenance.as_ref()?.bounded()));
+    super::Provenance::merge(&mut call.provenance, change.provenance.as_deref());
     call.extend_paid_time(&change.paid_s);
     check_pbx_channels(&state.common, &state.calls, former, &call)?;
     state.trunks.check_trunk_channels(&state.common, &state.calls, former, &call, &legs)?;

@@ -35,6 +35,17 @@ pub struct Provenance {
 }
 
 impl Provenance {
+    /// Adds a node's report to a call. The call keeps its first origin, and the first rule that has matched.
+    pub(super) fn merge(own: &mut Option<Box<Provenance>>, reported: Option<&Provenance>) {
+        match (own, reported.map(Provenance::bounded)) {
+            (own @ None, reported) => *own = reported,
+            (Some(own), Some(reported)) if own.screened_by.is_empty() => {
+                own.screened_by = reported.screened_by
+            }
+            (Some(_), _) => {}
+        }
+    }
+
     /// A node's report, within its size limits.
     pub(crate) fn bounded(&self) -> Box<Provenance> {
         let short = |text: &str| truncate(text, NAME_MAX).to_owned();

@@ -45,8 +45,16 @@ impl Legs {
         if !change.legs.is_empty() {
             self.held_invites.note_proposed();
         }
+        let change = CallChange { provenance: self.later_provenance(), ..change };
         let command = Command::Checkpoint { call: self.info.id, epoch: self.info.epoch, change };
         self.emit(Effect::Propose { kind, command: Box::new(command) });
+    }
+
+    /// That of a forward or a transfer to a carrier, if the call had none at its creation or a screening rule has matched.
+    pub(super) fn later_provenance(&self) -> Option<Box<tandem_state::calls::Provenance>> {
+        let is_first = self.info.direction == tandem_state::CallDirection::Internal;
+        let mut all = self.callees.iter().filter_map(|leg| leg.trunk()?.provenance.as_ref());
+        all.find(|one| is_first || !one.screened_by.is_empty()).cloned()
     }
 
     /// A change that only sets the phase to ringing.

@@ -201,6 +201,7 @@ impl CallRecord<'_> {
             attempts,
             faults,
             media,
+            provenance: self.legs.later_provenance(),
             timeline: self.legs.timeline.for_change(),
             ..CallChange::default()
         }

@@ -15,7 +15,7 @@ use crate::context::NodeContext;
 use crate::routing::caller_id::{self, Caller};
 use crate::routing::fallback::{self, Fallback};
 use crate::routing::rating::{self, RatedCall};
-use crate::routing::screening::Screened;
+use crate::routing::screening;
 use crate::routing::{self, NoRoute, Route, Target, feature_codes, on_net};
 
 /// The minimum number of digits: a country code and two more.
@@ -146,10 +146,7 @@ fn trunk_target(
     hops.sort_by_key(|hop| ctx.local.is_avoided(hop.flow.remote));
     // The handler of a phone's INVITE screens that call itself, because it also writes the response.
     if caller.invite.is_none() && !hops.is_empty() {
-        hops.retain(|hop| {
-            let provenance = hop.trunk_line.as_ref().and_then(|line| line.provenance.as_deref());
-            provenance.is_none_or(|provenance| !Screened::outbound(provenance, &[]).is_blocked(ctx))
-        });
+        hops.retain_mut(|hop| screening::passes(ctx, hop.trunk_line.as_mut()));
         return in_sequence(hops.into_iter()).ok_or(Cause::Screened);
     }
     in_sequence(hops.into_iter()).ok_or(Cause::Unreachable)
