@@ -1,6 +1,6 @@
 //! Sends a stopped node's recordings and messages, and the files that the cluster has lost.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use serde_json::json;
@@ -41,9 +41,14 @@ pub(super) async fn bring(
     });
     let since = common.unwrap_or(0).saturating_sub(CALL_MAX_MS);
     let recent = found.audio_since(data, ClusterTime(since))?;
+    let ends = BTreeMap::from_iter(found.cdrs.iter().map(|(_, cdr)| (cdr.call, cdr)));
     for batch in recent.chunks(BATCH) {
+        let ends = Vec::from_iter(
+            batch.iter().filter_map(|one| ends.get(&one.call)).map(|cdr| salvaged_to_text(*cdr)),
+        );
         let audio = Vec::from_iter(batch.iter().map(|one| salvaged_to_text(&one.row)));
-        let one: SalvageView = client.post(PATH, &[], &json!({ "cdrs": [], "audio": audio })).await?;
+        let one: SalvageView =
+            client.post(PATH, &[], &json!({ "cdrs": [], "audio": audio, "audio_cdrs": ends })).await?;
         totals.audio_imported += one.audio_imported;
         totals.audio_left.extend(one.audio_left);
     }

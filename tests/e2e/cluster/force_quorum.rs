@@ -384,6 +384,7 @@ fn a_salvage_brings_a_recording_that_has_entered_a_bundle() {
     std::fs::remove_dir_all(demo.dir.join("n3/data/recordings")).expect("the spool");
     demo.restart(3);
     eventually(LONG, "n3 serves", || (demo.get(3, "/readyz").ok()?.0 == 200).then_some(()));
+    eventually(2 * LONG, "the survivor's own CDR of the call", || demo.items(3, "/v1/cdrs").pop());
     let (_, out, error) = demo.cli(3, &["salvage", &demo.dir.join("n1/data").to_string_lossy()]);
     assert!(error.contains("1 recordings and messages brought over, and 1 files"), "{out}{error}");
     // The survivor still had the call, and may have recorded a part of its own before the phones ended it.

@@ -7,7 +7,7 @@ use std::path::Path;
 use tandem_state::bundles::{BundledItem, FileRef};
 use tandem_state::config::{ConfigChange, ObjectStore, Recording, VoicemailMessage};
 use tandem_state::object_store::StoredObject;
-use tandem_state::{ClusterTime, State, TenantId};
+use tandem_state::{CallId, ClusterTime, State, TenantId};
 use tandem_storage::files::Files;
 
 use super::Salvaged;
@@ -17,6 +17,7 @@ use crate::bundles::{frames_in, row_in};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SalvagedAudio {
     pub row: ConfigChange,
+    pub call: CallId,
     pub file: FileRef,
     /// Set if the file has moved to a bucket.
     pub object: Option<(ObjectStore, StoredObject)>,
@@ -63,19 +64,19 @@ fn audio(
     bundle: Option<(tandem_state::bundles::BundleKey, u64)>,
     since: ClusterTime,
 ) -> Option<SalvagedAudio> {
-    let (hash, row) = match item {
+    let (hash, call, row) = match item {
         BundledItem::Recording(one) if one.start >= since => {
-            (one.sound, ConfigChange::put(state.tenant_name(tenant), one))
+            (one.sound, one.call, ConfigChange::put(state.tenant_name(tenant), one))
         }
         BundledItem::Message(one) if one.time >= since => {
-            (one.sound, ConfigChange::put(state.tenant_name(tenant), one))
+            (one.sound, one.call, ConfigChange::put(state.tenant_name(tenant), one))
         }
         _ => return None,
     };
     let file = FileRef { hash, bundle };
     let object =
         state.object_of(file).and_then(|(store, object)| Some((state.object_store(store)?.clone(), object)));
-    Some(SalvagedAudio { row, file, object })
+    Some(SalvagedAudio { row, call, file, object })
 }
 
 /// Reads those of these files, named by their hashes, that a stopped node has intact. It finds the files of a bundle

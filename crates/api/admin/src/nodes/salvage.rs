@@ -59,6 +59,10 @@ pub(crate) struct SalvageBody {
     /// Audio. Up to 256 recordings and voicemail messages, in the same form. Send them before the CDRs. Example: `[]`.
     #[serde(default)]
     audio: Vec<String>,
+    /// CDRs of the audio. Up to 256: one of each call in `audio` that the node has seen end. They are only compared
+    /// with the cluster's. Example: `[]`.
+    #[serde(default)]
+    audio_cdrs: Vec<String>,
     /// List lost files. The response lists referenced files that no reachable node has.
     #[serde(default)]
     list_lost_files: bool,
@@ -89,8 +93,9 @@ pub(crate) async fn salvage(
     let is_other =
         |id: TenantId| name_there(id).zip(session.view.tenant(id)).is_some_and(|(name, it)| *name != it.name);
     let mut report = SalvageView::default();
+    let ends = decode::<Cdr>("audio_cdrs", &body.audio_cdrs)?;
     for change in decode("audio", &body.audio)? {
-        audio::add_if_new(&api, session, change, &mut report).await?;
+        audio::add_if_new(&api, session, (change, &ends), &mut report).await?;
     }
     if body.list_lost_files {
         report.lost_files = api.cluster.lost_files().await.iter().map(ToString::to_string).collect();

@@ -13,7 +13,7 @@ use tandem_api_core::workers::blocking;
 use tandem_state::bounds::FILE_MAX;
 use tandem_state::config::{AnyResource, ConfigChange};
 use tandem_state::speech::{AudioKey, AudioKind};
-use tandem_state::{Cause, Command};
+use tandem_state::{Cause, Cdr, Command};
 
 pub(super) fn add_to(table: &mut RouteTable) {
     let limit = BodyLimit::File(usize::try_from(FILE_MAX).unwrap_or(usize::MAX));
@@ -21,11 +21,11 @@ pub(super) fn add_to(table: &mut RouteTable) {
 }
 
 /// Call this before the node's CDRs are imported. If the cluster has seen a call end, it has had that call's audio too,
-/// and has deleted it since.
+/// and has deleted it since. That does not hold if the node has seen the call end under another owner, as `ends` shows.
 pub(super) async fn add_if_new(
     api: &Api,
     session: &Session,
-    change: ConfigChange,
+    (change, ends): (ConfigChange, &[Cdr]),
     report: &mut SalvageView,
 ) -> Result<(), Problem> {
     let (name, kind, id, call, file) = match &change {
@@ -42,9 +42,12 @@ pub(super) async fn add_if_new(
         report.audio_left.push(left("its tenant does not exist here".to_owned()));
         return Ok(());
     };
-    let archive = api.cluster.archive();
+    let (archive, end) = (api.cluster.archive(), ends.iter().find(|cdr| cdr.call == call));
+    let is_same_end = |cdr: &Cdr| {
+        cdr.cause != Cause::NodeLost && end.is_none_or(|end| (end.node, end.epoch) == (cdr.node, cdr.epoch))
+    };
     if stored_audio::lookup(api, session, AudioKey::new(tenant, kind, id)).await?.is_some()
-        || blocking(move || archive.cdrs_of_call(call)).await??.iter().any(|cdr| cdr.cause != Cause::NodeLost)
+        || blocking(move || archive.cdrs_of_call(call)).await??.iter().any(is_same_end)
     {
         return Ok(());
     }
