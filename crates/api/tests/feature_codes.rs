@@ -59,6 +59,18 @@ async fn the_blocklist_takes_national_numbers_and_is_named_in_an_erasures_previe
 }
 
 #[tokio::test]
+async fn an_erasures_preview_names_the_rotas_and_rooms_that_call_the_person() {
+    let node = Node::with_tenants().await;
+    let rotas = json!([{"name": "duty", "members": ["+442079460999"]}]);
+    let rooms = json!([{"name": "all", "pages": true, "calls": ["+442079460999"]}]);
+    node.apply(json!({"tenants": [{"name": "acme", "rotas": rotas, "rooms": rooms}]})).await;
+    let preview = node.get("/v1/tenants/acme/personal-data?number=%2B442079460999").await;
+    let named = preview.body["configured_in"].to_string();
+    assert!(named.contains("rota duty") && named.contains("room all"), "{}", preview.text);
+    node.stop().await;
+}
+
+#[tokio::test]
 async fn calls_are_listed_exported_and_summed_by_account_code() {
     let node = Node::with_tenants().await;
     let tenants = [node.tenant_id("acme")];

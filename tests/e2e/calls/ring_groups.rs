@@ -59,7 +59,23 @@ fn a_delayed_mobile_confirms_and_only_phones_get_the_prefix_also_after_a_transfe
     pstn.await_bye(&mobile);
     ann.await_ack(&desk);
     ann.refer(&mut desk, &format!("<sip:{}@{}>", b.number, b.domain));
-    assert_labelled(&ben.ring_incoming(), "Main: Front: ");
+    let mut transferred = ben.ring_incoming();
+    assert_labelled(&transferred, "Main: Front: ");
+
+    ben.answer(&mut transferred, 200, "OK");
+    pstn.hang_up(&mut out);
+    let attempt = eventually(SOON, "the mobile's attempt in the timeline", || {
+        let call = demo.items(1, "/v1/tenants/acme/interactions").into_iter().next()?;
+        let (_, text) =
+            demo.get(1, &format!("/v1/tenants/acme/interactions/{}", call["id"].as_str()?)).ok()?;
+        let detail: Value = serde_json::from_str(&text).ok()?;
+        detail["timeline"]
+            .as_array()?
+            .iter()
+            .find(|one| one["kind"] == "attempt" && one["to"] == MOBILE)
+            .cloned()
+    });
+    assert_ne!(attempt["result"], "answered");
 }
 
 #[test]
