@@ -115,7 +115,7 @@ pub(crate) enum NumbersCommand {
         first: String,
         /// The last number in E.164 form
         last: String,
-        /// The destination: extension, flow, queue, room, mailbox or ring_group, with its number or name
+        /// The destination: extension, flow, queue, room, mailbox, ring_group or rota, with its number or name
         #[arg(long, value_name = "KIND=NAME", value_parser = destination)]
         to: NumberTarget,
         /// The product whose monthly fee the tenant pays for each number

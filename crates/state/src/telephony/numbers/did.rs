@@ -24,7 +24,8 @@ pub struct Number {
     /// internal number of 1 to 15 digits, which must differ from the tenant's extensions. Example: `"+442079460100"`.
     #[n(1)]
     pub number: String,
-    /// Destination. The extension, ring group, rota, call flow, queue or conference room that receives the number's calls.
+    /// Destination. The extension, ring group, rota, call flow, queue, mailbox or conference room that receives the
+    /// number's calls.
     #[n(2)]
     #[field(support)]
     pub to: NumberTarget,
