@@ -7,7 +7,7 @@ tandem:
   vars:
     tandem_repository: https://packages.example.net/tandem
     tandem_repository_key: "{{ inventory_dir }}/tandem.gpg"
-    tandem_version: 1.0.0
+    tandem_version: 1.1.0
     tandem_dns_name: "{{ inventory_hostname }}"
     tandem_acme: true
     tandem_email: ops@example.net
