@@ -6,10 +6,12 @@ Example: make_fixture.py "$(tests/tools/released/build d2c99e23)" 5 127.0.42 tes
 The archive holds a backup, a data directory, and expected.json with the answers of the released binary. The cluster
 starts five weeks in the past and is then restored once. That gives it an invoice, a snapshot that log entries follow,
 and records of a node that no longer exists. All secrets in it are made for the fixture. From format 5 on, it also
-holds the tenant archive of acme.
+holds the tenant archive of acme. From format 7 on, expected.json has a token of the role `compliance`, and the
+warrants, which only that role can list.
 """
 
 import contextlib
+import copy
 import hashlib
 import json
 import sys
@@ -30,6 +32,7 @@ FIVE_WEEKS_AGO = {
     "FAKETIME_DONT_FAKE_MONOTONIC": "1",
 }
 ACME = "/v1/tenants/acme"
+PAYER = "/v1/tenants/payer"
 LISTS_0 = ["/v1/tenants", "/v1/tokens", "/v1/audit", "/v1/cdrs", f"{ACME}/extensions", f"{ACME}/numbers"]
 PROVIDER_LISTS_2 = "accounts cdr-feeds inner-networks invoices issuers mail-relays plans rate-decks spend-caps trunks"
 TENANT_LISTS_2 = "agents appointments devices flows ledger messages objects queues recordings rooms users"
@@ -55,6 +58,19 @@ LISTS_6 = [
     *(f"/v1/{name}" for name in ("alerts/silences", "alerts/thresholds", "changes", "closed-periods")),
     *(f"{ACME}/{name}" for name in ("display-links", "report-mails")),
 ]
+RESOURCES_7 = "announcements bank-accounts caller-screening country-numbers firmware legal-holds sip-proxies tax-rules"
+TABLES_7 = "bank-balances bank-transfers customer-changes debit-collections mandates number-holders payments"
+LISTS_7 = [
+    *LISTS_6,
+    *(f"/v1/{name}" for name in [*RESOURCES_7.split(), *TABLES_7.split()]),
+    *(f"/v1/{name}" for name in ("caller-screening/dno/versions", "phone-tests", "trunks/strict/tests")),
+    f"{PAYER}/ledger",
+    *(f"{ACME}/{name}" for name in ("interactions", "recorders", "rotas")),
+]
+
+
+def day(days_ahead: int) -> str:
+    return time.strftime("%Y-%m-%d", time.gmtime(time.time() + days_ahead * 86_400))
 
 
 def configuration_0() -> Any:
@@ -168,6 +184,81 @@ def configuration_6() -> Any:
     return {"tenants": [acme], "users": [{"email": "books@provider.example", "role": "billing"}]}
 
 
+def configuration_7(carrier: str) -> Any:
+    """No call of the fixture reaches the recorder or the lookup server, and no date is near the time of the backup."""
+    quiet_hours = {"hours": {"open": ["Mon 09:00-12:00"]}, "except_internal": True}
+    night = {"number": "104", "password": "secret-of-104", "quiet_hours": quiet_hours}
+    turns = {"members": ["101", "104"], "starts": f"{day(-3)}T09:00", "backups": 1, "overflow": {"mailbox": "290"}}
+    acme = {
+        "name": "acme",
+        "announce_recording": True,
+        "extensions": [night | {"allowed_networks": ["198.51.100.0/24"]}],
+        "rotas": [{"name": "duty", "shifts": [{"to": "103", "until": f"{day(2)}T12:00"}], **turns}],
+        "recorders": [{"name": "archive", "uri": "sips:srs@recorder.example", "srtp": True, "queues": ["sales"]}],
+        "rooms": [{"name": "alarm", "calls": ["104"], "pages": True, "plays": "hello", "emergency": True}],
+        "numbers": [
+            {"number": "803", "to": {"room": "alarm"}},
+            {"number": "+442079460803", "to": {"rota": "duty"}, "missed_calls": {"emails": ["office@acme.example"]}},
+        ],
+    }
+    dialect = {"caller_in": "from", "asserts": "own", "user_phone": True, "from_domain": "sip.provider.example"}
+    strict = {"name": "strict", "proxy": f"sip:{carrier}:5070", "from": [carrier], "prefixes": ["+41"], **dialect}
+    asking = {"name": "asking", "proxy": f"sip:{carrier}:5072", "prefixes": ["+43"], "source": "any"}
+    period = {"starts": f"{day(60)}T02:00:00Z", "ends": f"{day(60)}T04:00:00Z", "banner_days": 3}
+    return {
+        "tenants": [acme, {"name": "globex", "allowed_networks": ["203.0.113.0/24"]}],
+        "users": [{"email": "law@provider.example", "role": "compliance"}],
+        "trunks": [
+            strict | {"calls_per_second": 5, "dialog_hosts": "proxy"},
+            asking | {"lookup": {"outbound": f"sip:{carrier}:5074"}},
+        ],
+        "announcements": [{"name": "works", "title": "Maintenance", "text": "Calls may be interrupted.", **period}],
+        "caller_screening": [{"name": "dno", "action": "block", "numbers": ["+449*"], "except": ["+4490*"]}],
+        "country_numbers": [{"country": "41", "emergency": ["1414"], "free": ["140"]}],
+        "firmware": [{"name": "t54w", "vendor": "yealink", "model": "t54w", "url": "https://firmware.example/a.rom"}],
+        "legal_holds": [{"name": "case-17", "tenant": "acme", "minimum_age": "730d", "reference": "Order 1"}],
+        "sip_proxies": [{"name": "edge", "networks": ["192.0.2.16/30"]}],
+    }
+
+
+def contracts_7() -> Any:
+    """A customer with a contract. Its issuer has a series of its own, so that acme's invoice keeps the number 1."""
+    berlin = {"street": "Hauptstraße 1", "postcode": "10115", "city": "Berlin", "country": "DE"}
+    iban = "DE02120300000000202051"
+    issuer = {"name": "gmbh", "postal_address": {"name": "Provider GmbH", **berlin}, "series": {"prefix": "DE-"}}
+    invoices = {"issuer": "gmbh", "postal_address": {"name": "Payer GmbH", **berlin}, "email": "pay@payer.example"}
+    account = {
+        "rate_deck": "special",
+        "credit_limit": "500.00",
+        "plans": ["quarter"],
+        "prices": [{"plan": "quarter", "per_extension": "2.00"}],
+        "discounts": [{"percent": "10", "on": ["plan"]}],
+        "minimum_terms": [{"plan": "quarter", "until": day(180)}],
+        "invoices": invoices | {"due_days": 0},
+    }
+    in_advance = {"currency": "EUR", "monthly": "20.00", "charged": "in_advance", "period_months": 3}
+    terms = {
+        "prices": [{"from": f"{day(120)[:8]}01", "monthly": "22.00"}],
+        "minimum_months": 12,
+        "notice_days": 30,
+        "minute_bundles": [{"name": "de", "minutes": 100, "prefixes": ["+49"]}],
+    }
+    euro = {"name": "euro", "currency": "EUR", "rates": [{"prefix": "+49", "per_minute": "0.02"}]}
+    vat = {"name": "de", "general": True, "place": "DE", "rates": [{"percent": "19"}], "issuers": ["gmbh"]}
+    return {
+        "tenants": [{"name": "payer", "domain": "payer.example", "currency": "EUR", "account": account}],
+        "rate_decks": [
+            euro | {"price_changes": [{"from": f"{day(120)}T00:00:00Z", "percent": "5"}]},
+            {"name": "special", "currency": "EUR", "markup": {"on": "euro", "percent": "10"}, "special_for": "payer"},
+        ],
+        "plans": [{"name": "quarter", **in_advance, **terms}],
+        "products": [{"name": "care", "kind": "addon", **in_advance}],
+        "issuers": [issuer | {"iban": iban, "sepa": {"creditor_id": "DE98ZZZ09999999999"}}],
+        "tax_rules": [vat],
+        "bank_accounts": [{"name": "main", "currency": "EUR", "number": iban, "issuer": "gmbh"}],
+    }
+
+
 def add_rows_6(node: Node) -> None:
     """The rows of format 6 that no apply file has."""
     node.json("/v1/alerts/silences", "POST", {"kind": "node_down", "reason": "A new disk", "minutes": 60})
@@ -175,6 +266,54 @@ def add_rows_6(node: Node) -> None:
     node.json("/v1/closed-periods", "POST", {"issuer": "us", "until": time.strftime("%Y-%m-01", time.gmtime())})
     node.json(f"{ACME}/display-links", "POST", {"name": "Hall", "queues": ["sales"]})
     node.json(f"{ACME}/report-mails/ann@acme.example", "PUT", {"every": "month"})
+
+
+def add_calls_7(node: Node, caller: Phone, carrier: str) -> None:
+    """A screened call, a phone test, a failed trunk test, a note on a call, and a repeating call."""
+    numbers = node.folder / "numbers.csv"
+    numbers.write_text("number\n+441632960111\n")
+    node.cli("screening", "import", numbers, "--rule", "dno")
+    expect(Phone(node.host, carrier, "+441632960111").call_as_carrier("+442079460803"), 603)
+    caller.user_agent = "Yealink SIP-T54W 96.86.0.70"
+    expect(caller.call("*8378"), 200)
+    caller.press("159")
+    caller.talk_and_hang_up(1)
+    node.json("/v1/trunks/strict/tests", "POST", {"did": "+442079460803", "quick": True})
+    wait_for("the trunk test's end", lambda: node.json("/v1/trunks/strict/tests")["items"][0]["state"] != "running")
+    call = node.json(f"{ACME}/interactions?outcome=answered")["items"][0]["id"]
+    node.json(f"{ACME}/interactions/{call}/note", "PUT", {"outcome": "quote sent", "note": "Call again on Monday"})
+    bell = {"calls": "803", "by": "101", "at": f"{day(2)}T00:00:00Z", "to": {"play": "hello"}}
+    node.json(f"{ACME}/appointments/bell", "PUT", bell | {"repeats": {"times": ["Mon-Fri 08:55"]}})
+
+
+def add_books_7(node: Node) -> None:
+    """A reversed entry, a replaced invoice, a direct debit, a bank statement, a waiting change and a notice."""
+    wrong = node.json(f"{ACME}/charges", "POST", {"amount": "5.00", "text": "Installation"})["id"]
+    node.json(f"{ACME}/ledger/{wrong}/reverse", "POST", {"reason": "Wrong customer"})
+    wait_for("the contract's invoice", lambda: node.json(f"{PAYER}/invoices")["items"])
+    node.json(f"{PAYER}/charges", "POST", {"amount": "5.00", "text": "Installation"})
+    invoice = node.json(f"{PAYER}/invoices", "POST")["number"]
+    node.json(f"{PAYER}/invoices/{invoice}/reissue", "POST", {"reason": "Wrong address"})
+    mandate = {"reference": "PAYER-1", "holder": "Payer GmbH", "iban": "DE89370400440532013000", "signed": day(-1)}
+    node.json(f"{PAYER}/mandate", "PUT", mandate)
+    node.json("/v1/debit-collections", "POST", {})
+    statement = node.folder / "statement.csv"
+    statement.write_text(f"Date,Reference,Amount\n{day(0)},Thank you,12.34\n{day(0)},Account fee,-2.00\n")
+    node.cli("payments", "import", statement, "--account", "main", "--currency", "EUR")
+    node.json(f"/v1/bank-transfers/out-{day(0)}-1/classify", "POST", {"purpose": "fee"})
+    node.json("/v1/bank-balances", "POST", {"account": "main", "date": day(0), "balance": "10.34"})
+    change = {"tenants": ["payer"], "set": {"limits": {"calls": 5}}, "start": day(30), "notify": False}
+    node.json("/v1/customer-changes", "POST", change)
+    node.json(f"{PAYER}/termination", "POST", {"reason": "Office closes"})
+
+
+def add_warrant(node: Node, phones: str) -> Any:
+    """Returns its part of expected.json."""
+    officer = copy.copy(node)
+    officer.token = node.json("/v1/tokens", "POST", {"role": "compliance"})["token"]
+    order = {"number": "+447700900123", "uri": f"sip:{phones}:5076", "reference": "Order 2"}
+    officer.json("/v1/warrants/case-18", "PUT", order | {"until": f"{day(90)}T00:00:00Z"})
+    return {"compliance_token": officer.token, "warrants": officer.json("/v1/warrants")["items"]}
 
 
 def configure_2(node: Node, phones: str) -> None:
@@ -241,7 +380,7 @@ def stored_items(node: Node, path: str) -> list[Any]:
     return [{key: value for key, value in item.items() if key not in omitted} for item in items]
 
 
-def record(node: Node, phones: str, version: int) -> Any:
+def record(node: Node, phones: str, carrier: str, version: int) -> Any:
     """Adds records that only the log has, takes a backup during a call, and returns what the API answers."""
     is_format_2 = version >= 2
     if version >= 5:
@@ -255,7 +394,7 @@ def record(node: Node, phones: str, version: int) -> Any:
         tomorrow = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 86_400))
         node.json(f"{ACME}/appointments/wake", "PUT", {"calls": "101", "at": tomorrow, "to": "wake_up"})
         node.json(f"{ACME}/agents/103", "PUT", {"state": "paused", "reason": "lunch"})
-        wait_for("an invoice", lambda: node.json("/v1/invoices")["items"])
+        wait_for("an invoice", lambda: node.fetch(f"{ACME}/invoices/00000001/pdf"))
         wait_for("both recordings", lambda: len(node.json(f"{ACME}/recordings")["items"]) == 2)
     else:
         node.cli("cluster", "rotate-key")
@@ -264,9 +403,18 @@ def record(node: Node, phones: str, version: int) -> Any:
             node.json("/v1/tenants/other", "PUT", {"domain": DOMAIN}, **{"Idempotency-Key": "refused"})
     if version >= 6:
         add_rows_6(node)
-    expected = {"token": node.token, "tenant_token": tenant_token["token"], "events": events(node)}
-    lists = {0: LISTS_0, 2: LISTS_2, 4: LISTS_4, 5: LISTS_5, 6: LISTS_6}[version]
+    expected: dict[str, Any] = {"token": node.token, "tenant_token": tenant_token["token"]}
+    if version >= 7:
+        add_calls_7(node, caller, carrier)
+        add_books_7(node)
+        expected |= add_warrant(node, phones)
+    expected["events"] = events(node)
+    lists = {0: LISTS_0, 2: LISTS_2, 4: LISTS_4, 5: LISTS_5, 6: LISTS_6, 7: LISTS_7}[version]
     expected["lists"] = {path: stored_items(node, path) for path in lists}
+    if empty := [path for path, items in expected["lists"].items() if not items]:
+        raise RuntimeError(f"these lists are empty: {empty}")
+    # The import of acme must bring as many CDRs as this list has, and that of a trunk test belongs to no tenant.
+    expected["lists"]["/v1/cdrs"] = [cdr for cdr in expected["lists"]["/v1/cdrs"] if cdr["tenant"] == "acme"]
     expected["config"] = node.json("/v1/config")
     expected["registrations"] = node.json("/v1/registrations")["items"]
     expected["downloads"] = downloads(node) if is_format_2 else {}
@@ -281,7 +429,7 @@ def record(node: Node, phones: str, version: int) -> Any:
 def main() -> None:
     binary, version, subnet, output = Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3], sys.argv[4]
     is_format_2 = version >= 2
-    host, phones = f"{subnet}.1", f"{subnet}.50"
+    host, phones, carrier = f"{subnet}.1", f"{subnet}.50", f"{subnet}.51"
     with tempfile.TemporaryDirectory() as folder:
         first, second = (Node(binary, Path(folder) / name, host, name) for name in ("former", "n1"))
         first.environment = FIVE_WEEKS_AGO | {"TANDEM_PASSPHRASE": PASSPHRASE}
@@ -297,6 +445,9 @@ def main() -> None:
                 first.json("/v1/config", "POST", configuration_5())
             if version >= 6:
                 first.json("/v1/config", "POST", configuration_6())
+            if version >= 7:
+                first.json("/v1/config", "POST", configuration_7(carrier))
+                first.json("/v1/config", "POST", contracts_7())
             make_calls(first, phones, is_format_2)
             if is_format_2:
                 wait_for("the recording", lambda: first.json(f"{ACME}/recordings")["items"])
@@ -304,7 +455,7 @@ def main() -> None:
         second.environment, second.token = {"TANDEM_PASSPHRASE": PASSPHRASE}, first.token
         second.cli("restore", first.folder / "backup", "--config", second.config)
         with second:
-            expected = record(second, phones, version)
+            expected = record(second, phones, carrier, version)
         expected["former_node_id"] = json.loads((first.folder / "data/identity.json").read_text())["node_id"]
         (second.folder / "expected.json").write_text(json.dumps(expected, indent=1))
         # Unpacking changes the inode. A null birth is what a file system without birth times gives.

@@ -30,6 +30,7 @@ class Phone:
         self.rtp.bind((host, 0))
         self.address = f"{host}:{self.sip.getsockname()[1]}"
         self.cseq = 0
+        self.user_agent = ""
 
     def sdp(self) -> str:
         lines = ["v=0", f"o=- 1 1 IN IP4 {self.host}", "s=-", f"c=IN IP4 {self.host}", "t=0 0"]
@@ -44,7 +45,8 @@ class Phone:
         via = f"Via: SIP/2.0/UDP {self.address};rport;branch=z9hG4bK{uuid.uuid4().hex}"
         dialog = [f"From: <sip:{self.number}@{DOMAIN}>;tag=a", f"To: {self.to}", f"Call-ID: {self.call_id}"]
         start = [f"{method} {self.uri} SIP/2.0", via, "Max-Forwards: 70", f"CSeq: {self.cseq} {method}"]
-        self.send(start + dialog + headers, body)
+        agent = [f"User-Agent: {self.user_agent}"] if self.user_agent else []
+        self.send(start + dialog + agent + headers, body)
 
     def final_response(self) -> str:
         while True:
@@ -92,6 +94,18 @@ class Phone:
             self.to, self.uri = header(self.answer, "To"), header(self.answer, "Contact").split(">")[0].lstrip("<")
             self.request("ACK", [])
         return int(self.answer[8:11])
+
+    def call_as_carrier(self, number: str) -> int:
+        """Sends an INVITE without credentials, which the node must refuse."""
+        self.uri = f"sip:{number}@{self.node[0]}"
+        self.to, self.call_id = f"<{self.uri}>", uuid.uuid4().hex
+        self.request("INVITE", ["Content-Type: application/sdp"], self.sdp())
+        return int(self.final_response()[8:11])
+
+    def press(self, keys: str) -> None:
+        for key in keys:
+            self.request("INFO", ["Content-Type: application/dtmf-relay"], f"Signal={key}\r\nDuration=100\r\n")
+            self.final_response()
 
     def talk_and_hang_up(self, seconds: int) -> None:
         port = int(re.findall(r"m=audio (\d+)", self.answer)[0])
