@@ -180,7 +180,7 @@ fn kamailio_and_rtpengine_record_both_parties_over_srtp_and_follow_a_pause() {
     let path = format!("/v1/tenants/acme/calls/{}/recording", calls[0]["id"].as_str().expect("an ID"));
     for (is_on, direction) in [(false, "a=inactive"), (true, "a=sendonly")] {
         let reply = demo.request(2, "PUT", &path, &json!({"recording": is_on}).to_string());
-        assert!(matches!(reply, Ok((200, _))), "{reply:?}");
+        assert!(matches!(&reply, Ok((200, body)) if body.contains("false")), "no own recording: {reply:?}");
         assert_eq!(server.accept(direction).leg.call_id, session.leg.call_id);
     }
     server.await_audio(TALK);

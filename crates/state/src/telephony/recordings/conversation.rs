@@ -106,12 +106,18 @@ pub(super) fn recorder_of(common: &Common, calls: &Calls, id: CallId) -> CallId 
 }
 
 /// Copies a request to start or pause to the calls that are linked to the call `id`.
-pub(super) fn share_request(state: &mut State, id: CallId, on: bool) {
+pub(super) fn share_request(
+    state: &mut State,
+    id: CallId,
+    requested: Option<bool>,
+    pauses_only_siprec: bool,
+) {
     let call = state.calls.active().get(&id).filter(|_| !legacy::records_links_separately(state));
     let linked = call.map(|call| state.calls.conversation(call).calls().to_vec()).unwrap_or_default();
     let others: Vec<Call> = linked.into_iter().filter(|call| call.id != id).cloned().collect();
     for mut call in others {
-        call.recording.get_or_insert_default().requested = Some(on);
+        let status = call.recording.get_or_insert_default();
+        (status.requested, status.pauses_only_siprec) = (requested, pauses_only_siprec);
         state.put_call(call);
     }
 }

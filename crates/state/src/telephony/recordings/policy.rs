@@ -13,7 +13,7 @@ use crate::calls::lifecycle::call_info;
 use crate::calls::{Call, CallPhase, Calls, LegRecord};
 use crate::commerce::Commerce;
 use crate::conferences::Conferences;
-use crate::config::{Common, Queue, Recording, RecordingMode, RecordingQuota, Resource};
+use crate::config::{Common, Queue, Recorder, Recording, RecordingMode, RecordingQuota, Resource};
 use crate::event::{EventKind, RecordingEvent, RecordingEventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Reply};
@@ -56,16 +56,24 @@ impl State {
             emit_recording_event(step, &call, RecordingEventKind::Refused("not allowed".to_owned()));
             return Err(invalid("by", reason!(NotAllowed as feature_not_enabled, "may not record calls")));
         }
+        let is_own_off = status.since.is_none() && status.rule.is_none();
+        let resumes_only_siprec = on == Some(true) && status.pauses_only_siprec && is_own_off;
         let on = on.unwrap_or(status.since.is_none());
-        call.recording
-            .iter_mut()
-            .for_each(|status| (status.requested, status.is_suspended) = (Some(on), false));
+        let pauses_only_siprec = !on
+            && is_own_off
+            && (status.requested.is_none() || status.pauses_only_siprec)
+            && self.all_of::<Recorder>(call.tenant).any(|recorder| recorder.selects(&self.calls, &call));
+        let requested = (!resumes_only_siprec).then_some(on);
+        if let Some(status) = &mut call.recording {
+            (status.requested, status.pauses_only_siprec) = (requested, pauses_only_siprec);
+            status.is_suspended = false;
+        }
         if by.is_none() {
             let verb = if on { "record" } else { "stop recording" };
             step.effects.push(Publication::Audit(format!("{verb} call {id}")));
         }
-        match (on, self.recording_quota(call.tenant)) {
-            (true, Some(quota)) => self.recordings.start_recording(
+        match (requested, self.recording_quota(call.tenant)) {
+            (Some(true), Some(quota)) => self.recordings.start_recording(
                 &self.common,
                 &self.commerce,
                 &self.calls,
@@ -77,7 +85,7 @@ impl State {
         }
         let tenant = call.tenant;
         self.put_call(call);
-        super::conversation::share_request(self, recorder, on);
+        super::conversation::share_request(self, recorder, requested, pauses_only_siprec);
         super::conversation::follow_pauses(self, step, tenant);
         Ok(Reply::Done)
     }
@@ -131,10 +139,9 @@ impl Recordings {
         self.end_recording(step, call);
         call.recording = (is_connected || requested.is_some() || rule.is_some()).then_some(RecordingStatus {
             legs,
-            since: None,
             requested,
             rule,
-            is_suspended: false,
+            ..RecordingStatus::default()
         });
         if is_connected
             && (conferences.records_conference(common, calls, call)

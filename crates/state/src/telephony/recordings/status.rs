@@ -27,11 +27,19 @@ pub struct RecordingStatus {
     /// The rule does not apply at present, because one of the parties has paused the recording of another call.
     #[n(5, since = 5)]
     pub is_suspended: bool,
+    /// The pause has interrupted only SIPREC sessions, so its end starts no recording of Tandem's own.
+    #[n(6, since = 7)]
+    pub pauses_only_siprec: bool,
 }
 
 impl RecordingStatus {
     /// Takes on the request and the rule of another call of the conversation. A pause wins over a start.
     pub(super) fn adopt(&mut self, other: &RecordingStatus) {
+        self.pauses_only_siprec = match (self.requested, other.requested) {
+            (None, _) => other.pauses_only_siprec,
+            (_, None) => self.pauses_only_siprec,
+            _ => self.pauses_only_siprec && other.pauses_only_siprec,
+        };
         self.requested = self.requested.into_iter().chain(other.requested).min();
         if self.rule.is_none() {
             self.rule.clone_from(&other.rule);

@@ -1,5 +1,5 @@
 use crate::calls::links::tests::{CALLER, bridge, commit, consult, link, phone, transfer};
-use crate::config::{ConfigChange, Extension, RecordingMode, RecordingQuota, Tenant};
+use crate::config::{ConfigChange, Extension, Recorder, RecordingMode, RecordingQuota, Tenant};
 use crate::fixture::*;
 use crate::*;
 
@@ -35,6 +35,32 @@ fn linked_calls_have_one_recording_that_either_of_them_pauses() {
     toggle(&mut state, 1, "102");
     bridge(&mut state, vec![link(LegDirection::In), phone(34, 3, "102")], "");
     assert_eq!(recorders(&state), [1], "and so does its end");
+}
+
+#[test]
+fn the_end_of_a_pause_resumes_what_the_pause_has_interrupted() {
+    // The extension that is always recorded; whether a recorder gets the call; the requests; whether Tandem records.
+    for (always, has_recorder, requests, is_recorded) in [
+        ("103", true, &[false, true][..], false),
+        ("103", true, &[false, false, true], false),
+        ("103", true, &[false, true, true], true),
+        ("103", true, &[true, false, false, true], true),
+        ("102", true, &[false, true], true),
+        ("103", false, &[false, true], true),
+    ] {
+        let mut state = recording(always).at_version(7);
+        if has_recorder {
+            let recorder = Recorder { name: "a".into(), uri: "sip:192.0.2.7".into(), ..Recorder::default() };
+            commit(&mut state, configure(vec![ConfigChange::put("acme", recorder)]));
+        }
+        consult(&mut state);
+        transfer(&mut state);
+        for (on, call) in requests.iter().zip([1, 3, 1, 3]) {
+            commit(&mut state, Command::SetRecording { call: CallId(call), by: None, on: Some(*on) });
+            assert!(state.calls.active().values().all(|call| siprec::is_paused(&state, call) != *on));
+        }
+        assert_eq!(!recorders(&state).is_empty(), is_recorded, "{always} {has_recorder} {requests:?}");
+    }
 }
 
 #[test]
