@@ -83,7 +83,7 @@ export const summaryOf = (impact: Impact, namesCustomers: boolean): string =>
 
 const NOTES: Record<string, (count: number) => string> = {
   latest_cdrs_only: () => t("Only the latest calls were tried."),
-  replay_cut_short: () => t("The time ran out before all calls were tried."),
+  replay_cut_short: () => t("The time ran out, so this result is incomplete."),
   choices_unknown: (count) =>
     t("Callers who dialled an extension or a code in a menu: {count}. A change behind that menu is not shown for them.", {
       count,

@@ -130,7 +130,7 @@ test("a new destination asks first, unless the replay fails or is slow", async (
   const json = { ...counts, tenants: [], calls: [], notes: [], note_messages };
   await page.route("**/impact", (route) => route.fulfill({ json }));
   await routeTo("Ben");
-  await expect(review(page)).toContainText("The time ran out before all calls were tried.");
+  await expect(review(page)).toContainText("The time ran out, so this result is incomplete.");
   await button(page, "Keep editing").click();
   await page.reload();
 

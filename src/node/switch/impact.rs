@@ -14,7 +14,7 @@ use tandem_state::{ClusterTime, State, TenantId, message};
 const TENANTS_NAMED_MAX: usize = 10;
 
 pub(super) fn of_trial(switch: &Switch, trial: Trial<'_>) -> ImpactView {
-    let Trial { before, after, rates, at, viewer, cdrs, is_of_provider, is_over } = trial;
+    let Trial { before, after, rates, at, viewer, cdrs, is_of_provider, is_over, is_half_over } = trial;
     let seller = match viewer {
         Viewer::Operator => Seller::Provider,
         Viewer::Reseller => Seller::Reseller,
@@ -22,9 +22,9 @@ pub(super) fn of_trial(switch: &Switch, trial: Trial<'_>) -> ImpactView {
     };
     let change = Change { after, rates, at, seller };
     let has_losses = is_of_provider && seller == Seller::Provider;
-    let mut impact = switch.impact(before, &change, cdrs, is_over);
-    let losses = if has_losses { switch.new_losses(before, &change, is_over) } else { Vec::new() };
-    impact.is_cut_short |= has_losses && is_over();
+    let losses = if has_losses { switch.new_losses(before, &change, is_half_over) } else { Vec::new() };
+    let may_lack_losses = has_losses && is_half_over();
+    let impact = switch.impact(before, &change, cdrs, is_over);
     let has_money = seller != Seller::Nobody;
     let mut tenants: Vec<TenantImpactView> =
         impact.tenants.iter().map(|(id, sums)| tenant_view(before, *id, sums, has_money)).collect();
@@ -48,9 +48,12 @@ pub(super) fn of_trial(switch: &Switch, trial: Trial<'_>) -> ImpactView {
             "{count} caller(s) dialled an extension or a code in a menu; a change behind that menu is not shown for them"
         )
     }));
-    if impact.is_cut_short {
+    if impact.is_cut_short || may_lack_losses {
         let tried = impact.calls_tried;
-        view.note_messages.push(message!(replay_cut_short(tried), "the time ran out after {tried} calls"));
+        view.note_messages.push(message!(
+            replay_cut_short(tried),
+            "the time ran out, so the result is incomplete; {tried} calls were tried"
+        ));
     }
     ImpactView {
         tenants,

@@ -48,6 +48,8 @@ pub struct Trial<'a> {
     pub is_of_provider: bool,
     /// Whether the replay must stop.
     pub is_over: &'a dyn Fn() -> bool,
+    /// Whether the search for losses must stop. It runs first, and leaves half of the time to the replay.
+    pub is_half_over: &'a dyn Fn() -> bool,
 }
 
 /// A state with changes that are not committed.
@@ -129,10 +131,11 @@ impl Draft {
                 (count < share).then_some(cdr)
             })
         });
-        let is_over = || {
+        let is_after = |time| {
             yielding::step();
-            Instant::now() > deadline
+            Instant::now() > time
         };
+        let halfway = Instant::now() + deadline.saturating_duration_since(Instant::now()) / 2;
         let (at, viewer) = (at.unwrap_or(now).max(now), Viewer::of(session));
         let trial = Trial {
             before,
@@ -142,7 +145,8 @@ impl Draft {
             viewer,
             cdrs: &mut cdrs,
             is_of_provider,
-            is_over: &is_over,
+            is_over: &|| is_after(deadline),
+            is_half_over: &|| is_after(halfway),
         };
         let impact = api.switch.impact(trial);
         let mut impact = impact

@@ -37,8 +37,8 @@ pub fn visit_losses(ctx: &NodeContext<'_>, visit: &mut dyn FnMut(Loss) -> bool) 
     }
 }
 
-/// The first `most` losses of `after`, each with those of its customers on whom `before` does not make it. The scan
-/// stops when `is_over` says so.
+/// The destinations that are sold below cost after a change, and were not before it. Each lists only the customers for
+/// whom the loss is new. The scan ends with `most` losses, or when `is_over` returns true.
 pub fn new_losses(
     (before, after): (&NodeContext<'_>, &NodeContext<'_>),
     most: usize,
