@@ -127,8 +127,8 @@ fn is_blocked_as_anonymous(common: &Common, call: &Call, agent: &str) -> bool {
         && refused_unrung(call, agent, Cause::Declined).is_some()
 }
 
-/// When the caller's last offer to the agent has met quiet hours. Only the call's owner reads the calendar, so they show
-/// as an attempt that was busy without ringing.
+/// The time of the caller's last offer to the agent, if quiet hours have refused it. Only the call's owner reads the
+/// calendar, so the state sees quiet hours as an attempt that was busy without ringing.
 pub(super) fn found_quiet(common: &Common, call: &Call, agent: &str) -> Option<ClusterTime> {
     common.extension(call.tenant, agent)?.quiet_hours.as_ref()?;
     refused_unrung(call, agent, Cause::Busy)
