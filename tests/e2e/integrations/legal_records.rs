@@ -111,6 +111,19 @@ fn an_outbound_call_has_its_call_id_and_origin_even_if_the_carrier_never_respond
 }
 
 #[test]
+fn a_scheduled_call_to_the_pstn_has_its_network_number() {
+    let demo = Demo::start();
+    let mut pstn = add_carrier(&demo, json!({"tenants": [with_did("acme", "Leeds")]}));
+    let call =
+        json!({"calls": OTHER, "by": "101", "at": jiff::Timestamp::now().to_string(), "to": "wake_up"});
+    assert_eq!(demo.request(1, "PUT", "/v1/tenants/acme/appointments/a", &call.to_string()).unwrap().0, 200);
+    let mut leg = pstn.incoming();
+    pstn.answer(&mut leg, 486, "Busy Here");
+    let cdr = eventually(LONG, "the CDR", || demo.items(1, "/v1/cdrs").pop());
+    assert_eq!(cdr["network_number"], DID, "{cdr}");
+}
+
+#[test]
 fn both_numbers_of_a_carriers_caller_and_a_withheld_caller_in_another_tenant_are_disclosed() {
     let (demo, own) = (Demo::start(), "+442079460200");
     let globex = json!({"name": "globex", "numbers": [{"number": own, "to": {"extension": "101"}}]});

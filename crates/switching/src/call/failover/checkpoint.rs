@@ -50,11 +50,13 @@ impl Legs {
         self.emit(Effect::Propose { kind, command: Box::new(command) });
     }
 
-    /// That of a forward or a transfer to a carrier, if the call had none at its creation or a screening rule has matched.
+    /// The provenance of a leg to a carrier, which the call may have dialled after its creation. The state keeps the
+    /// first one. An inbound call has its own, so it needs only the name of a screening rule that has matched.
     pub(super) fn later_provenance(&self) -> Option<Box<tandem_state::calls::Provenance>> {
-        let is_first = self.info.direction == tandem_state::CallDirection::Internal;
-        let mut all = self.callees.iter().filter_map(|leg| leg.trunk()?.provenance.as_ref());
-        all.find(|one| is_first || !one.screened_by.is_empty()).cloned()
+        let is_inbound = self.info.direction == tandem_state::CallDirection::Inbound;
+        let legs = std::iter::once(&self.caller).filter(|_| !is_inbound).chain(self.callees.iter());
+        let mut all = legs.filter_map(|leg| leg.trunk()?.provenance.as_ref());
+        all.find(|one| !is_inbound || !one.screened_by.is_empty()).cloned()
     }
 
     /// A change that only sets the phase to ringing.
