@@ -12,7 +12,7 @@ use tandem_sip::method::Method;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
 use tandem_state::config::Trunk;
-use tandem_state::{Binding, Flow, State, TenantId, Transport};
+use tandem_state::{Binding, BindingKey, Flow, NewBinding, State, TenantId, Transport};
 
 use super::{sent_by, substitute_flow, teams, trunks};
 use crate::call::SignallingPath;
@@ -82,8 +82,8 @@ pub fn path_of_binding(view: &State, phone: &Phone<'_>, binding: &Binding) -> Si
 /// mapping. A proxy's route set keeps a dialog where it is.
 pub(crate) fn has_moved_to(view: &State, phone: &Phone<'_>, binding: &Binding) -> bool {
     let (spec, own) = (&binding.spec, likeness(view, phone, binding));
-    let mut others =
-        view.registrations.bindings_of(spec.tenant, &spec.number).filter(|one| one.spec.key != spec.key);
+    let bound = view.registrations.bindings_of(spec.tenant, &spec.number);
+    let mut others = bound.filter(|one| one.spec.key != spec.key && !succeeds(spec, &one.spec));
     own >= Likeness::Host
         && (phone.trunk.is_empty() && phone.route.is_none() && spec.path.is_empty())
         && spec.flow.transport == phone.flow.transport
@@ -210,7 +210,8 @@ enum Likeness {
     Host,
     /// The Contact, from another source host.
     Contact,
-    /// The flow, or the source host and the Contact's address. Asterisk has another user part in each dialog.
+    /// The flow, the successor of its registration, or the source host and the Contact's address. Asterisk has another
+    /// user part in each dialog.
     Socket,
 }
 
@@ -224,7 +225,9 @@ fn likeness(view: &State, phone: &Phone<'_>, Binding { spec, .. }: &Binding) -> 
     let is_pbx = view.extension(spec.tenant, &spec.number).is_some_and(|extension| extension.pbx.is_some());
     // A proxy's flow carries many phones, so it identifies none.
     let is_direct = spec.path.is_empty();
+    let mut bound = view.registrations.bindings_of(spec.tenant, &spec.number);
     match spec.flow.remote.ip() == phone.flow.remote.ip() {
+        _ if bound.any(|one| one.spec.flow == *phone.flow && succeeds(spec, &one.spec)) => Likeness::Socket,
         true if has_contact || (is_direct && (spec.flow == *phone.flow || has_socket)) => Likeness::Socket,
         true if is_pbx && has_host => Likeness::Socket,
         false if has_contact => Likeness::Contact,
@@ -232,6 +235,14 @@ fn likeness(view: &State, phone: &Phone<'_>, Binding { spec, .. }: &Binding) -> 
         has_source if has_source || has_host => Likeness::OneHost,
         _ => Likeness::None,
     }
+}
+
+/// Whether a phone without an instance ID has registered again with another Contact. Its former binding stays until it
+/// expires, and only the Call-ID relates the two (RFC 3261 section 10.2).
+fn succeeds(new: &NewBinding, former: &NewBinding) -> bool {
+    matches!(former.key, BindingKey::Contact(_))
+        && (new.path.is_empty() && former.path.is_empty())
+        && (new.call_id == former.call_id && new.cseq > former.cseq)
 }
 
 fn is_up(view: &State, flow: &Flow) -> bool {

@@ -114,6 +114,33 @@ fn a_dialog_follows_its_own_phone_to_a_new_flow() {
 }
 
 #[test]
+fn a_dialog_follows_a_phone_that_registers_another_contact_beside_its_former_one() {
+    const FORMER: &str = "sip:a@10.0.0.5:40001";
+    for (contact, remote, call_id, follows) in [
+        ("sip:a@10.0.0.5:40002", "192.0.2.1:41001", "r1", true),
+        ("sip:a@10.9.0.7:40002", "203.0.113.9:41001", "r1", true),
+        ("sip:a@10.0.0.5:40002", "192.0.2.1:41001", "another program", false),
+    ] {
+        for [before, after] in [[0, 0], [1, 2]] {
+            let former = Flow { remote: "192.0.2.1:41000".parse().unwrap(), ..flow(before) };
+            let new = Flow { remote: remote.parse().unwrap(), ..flow(after) };
+            let mut state = fixture::state();
+            for (contact, flow, call_id, cseq) in [(FORMER, &former, "r1", 1), (contact, &new, call_id, 2)] {
+                let (key, contact) = (BindingKey::Contact(contact.into()), contact.into());
+                let (flow, call_id) = (flow.clone(), call_id.into());
+                let binding = NewBinding { key, contact, flow, call_id, cseq, ..fixture::binding() };
+                let command = Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None };
+                fixture::apply(&mut state, 2_000, command);
+            }
+            let binding = state.registrations.bindings().values().find(|one| one.spec.flow == new).unwrap();
+            let phone = phone(FORMER, &former);
+            let is_certain = !path_of_binding(&state, &phone, binding).is_guess;
+            assert_eq!(has_moved_to(&state, &phone, binding) && is_certain, follows, "{new:?} {call_id}");
+        }
+    }
+}
+
+#[test]
 fn a_phone_that_is_registered_over_udp_gets_the_requests_of_its_closed_tcp_connection() {
     let mut state = fixture::state();
     bind(&mut state, "urn:uuid:1", "sip:101@10.0.0.5:5060", flow(0));
