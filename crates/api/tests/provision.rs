@@ -513,6 +513,27 @@ async fn each_vendor_gets_a_second_line_a_speed_dial_and_its_expansion_module() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn each_vendors_phone_is_set_to_answer_pages_and_intercom_calls() {
+    let node = office().await;
+    for (vendor, model, name, setting) in [
+        ("snom", "d785", "snomD785-001565AABBCC.htm", "<answer_after_policy perm=\"R\">idle<"),
+        ("poly", "vvx450", "001565aabbcc-settings.cfg", "SIP.alertInfo.1.value=\"alert-autoanswer\""),
+        ("poly", "vvx450", "001565aabbcc-settings.cfg", "SIP.alertInfo.1.class=\"autoAnswer\""),
+        ("grandstream", "gxp2170", "cfg001565aabbcc.xml", "<P298>1<"),
+        ("grandstream", "gxp2170", "cfg001565aabbcc.xml", "<P438>1<"),
+        ("yealink", "t54w", "001565aabbcc.cfg", "\nfeatures.intercom.allow = 1\n"),
+        ("yealink", "w70b", "001565aabbcc.cfg", "\naccount.2.auto_external_intercom = 2\n"),
+        ("fanvil", "x4u", "001565aabbcc.cfg", "<EnableIntercom>1<"),
+        ("fanvil", "x3sp", "001565aabbcc.cfg", "<Enable_Intercom>1<"),
+        ("cisco", "8851", "001565aabbcc.xml", "<Auto_Answer_Page>Yes<"),
+    ] {
+        let text = fetch_with(&node, json!({"vendor": vendor, "model": model}), name).await;
+        assert!(text.contains(setting), "{model}: no {setting} in {text}");
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_most_specific_override_wins_and_only_operators_see_overrides() {
     let node = office().await;
     let first = fetch_as(&node, "yealink", "t54w", "001565aabbcc.cfg").await;

@@ -36,6 +36,7 @@
   {% endif %}
   <Station_Display_Name>{{ name or number }}</Station_Display_Name>
   <Voice_Mail_Number>{{ voicemail_code }}</Voice_Mail_Number>
+  <Auto_Answer_Page>Yes</Auto_Answer_Page>
   {# Star codes go to the switch: the dial plans are open, and the phone has no codes but the BLF pickup prefix. #}
   <Call_Pickup_Code>{{ pickup_code }}</Call_Pickup_Code>
   {% for code in ["Call_Return", "Blind_Transfer", "Paging", "Call_Park", "Call_Unpark", "Group_Call_Pickup",

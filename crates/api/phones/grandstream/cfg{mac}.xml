@@ -30,6 +30,8 @@
     <P191>0</P191>
     <P290>{ [*x]+ | \+x+ }</P290>
     <P1347>{{ pickup_code }}</P1347>
+    {# Auto-answer by Call-Info, for pages and intercom calls. #}
+    <P298>1</P298>
     {# The same for the further accounts, whose parameters have regular numbers. #}
     {% for line in lines[1:] if not keeps_account %}
     {% set low = 200 + 100 * line.position %}
@@ -39,7 +41,7 @@
                         [low + 26, voicemail_code], [low + 3, servers[0].address],
                         [high + 33, servers[1].address if servers[1] else ""],
                         [low + 48, {"udp": 0, "tcp": 1, "tls": 2}[transport]], [low + 20, 0],
-                        [low + 59, "{ [*x]+ | \\+x+ }"], [low + 81, pickup_code]] %}
+                        [low + 59, "{ [*x]+ | \\+x+ }"], [low + 81, pickup_code], [low + 38, 1]] %}
     <P{{ p }}>{{ value }}</P{{ p }}>
     {% endfor %}
     {% if two_sites %}
