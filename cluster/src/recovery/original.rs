@@ -64,6 +64,9 @@ pub struct Original {
     restored_ms: u64,
     #[n(4)]
     pub hold: Hold,
+    /// The backup's log position. Up to it, both clusters have one history.
+    #[n(5)]
+    position: u64,
 }
 
 /// Whether the server shows a certificate with the cluster's name, of any CA. Every release does, to anyone.
@@ -77,7 +80,13 @@ impl Original {
         let members =
             state.nodes.records().values().map(|node| (node.name.clone(), node.cluster_address.clone()));
         let hold = if is_drill { Hold::Drill } else { Hold::Searching };
-        Original { cluster, members: members.collect(), restored_ms: wall_ms(), hold }
+        Original {
+            cluster,
+            members: members.collect(),
+            restored_ms: wall_ms(),
+            hold,
+            position: state.position,
+        }
     }
 
     async fn running(&self) -> Vec<&str> {
@@ -159,6 +168,12 @@ impl Cluster {
         let view = self.view();
         let own = view.nodes.records().get(&self.node_id()).map(|node| &node.cluster_address);
         original.members.iter().any(|(_, address)| Some(address) == own)
+    }
+
+    /// Whether this cluster was restored from `cluster`, and has its history up to `position`.
+    pub(crate) fn continues(&self, cluster: ClusterId, position: u64) -> bool {
+        let notes = self.node().notes.get();
+        notes.original.as_ref().is_some_and(|one| one.cluster == cluster && position <= one.position)
     }
 
     /// A cluster's reach never shrinks, so a task waits for it once, before it begins.

@@ -208,3 +208,29 @@ fn a_tenant_returns_from_a_backup_and_keeps_its_later_books() {
     demo.kill(3);
     books_agree_after_restart(&demo, 3, &EnvVars::new());
 }
+
+#[test]
+fn a_tenant_returns_from_the_backup_of_which_its_cluster_is_a_restored_copy() {
+    let original = Demo::start();
+    with_account(&original);
+    let [backup, file] = ["backup", "acme.tandem"].map(|name| original.dir.join(name).display().to_string());
+    succeeds(&original, &["backup", &backup]);
+    let net = subnet();
+    let dir = scratch(&format!("copy-{net}"));
+    let config = std::fs::read_to_string(original.dir.join("n1/tandem.toml")).unwrap();
+    let config = config.replace(&format!("127.0.{}.", original.net), &format!("127.0.{net}."));
+    std::fs::create_dir(dir.join("n1")).unwrap();
+    std::fs::write(dir.join("n1/tandem.toml"), config).unwrap();
+    succeeds(&original, &["restore", &backup, "--config", &dir.join("n1/tandem.toml").to_string_lossy()]);
+    let copy = Demo::start_single(net, dir, original.token(), &EnvVars::new());
+
+    let extensions = list(&copy, 1, "extensions", "number");
+    succeeds(&copy, &["account", "top-up", "acme", "5.00", "--reason", "later"]);
+    assert_eq!(copy.request(1, "DELETE", "/v1/tenants/acme/extensions/102", "").unwrap().0, 204);
+    succeeds(&copy, &["tenant", "export", "acme", &file, "--from-backup", &backup]);
+    succeeds(&copy, &["tenant", "stage", "acme"]);
+    succeeds(&copy, &["tenant", "import", &file, "--replace"]);
+    succeeds(&copy, &["tenant", "activate", "acme"]);
+    assert_eq!(list(&copy, 1, "extensions", "number"), extensions);
+    assert_eq!(list(&copy, 1, "ledger", "kind").len(), 2, "the later top-up stays");
+}

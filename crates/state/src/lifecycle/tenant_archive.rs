@@ -293,7 +293,8 @@ impl Imports {
         self.all.values().rev().flat_map(|one| &one.members).find(|member| member.id == tenant)
     }
 
-    fn birth(&self, here: ClusterId, tenant: TenantId) -> Birth {
+    /// The identity of a tenant of the cluster `here`.
+    pub fn birth(&self, here: ClusterId, tenant: TenantId) -> Birth {
         self.member(tenant).map_or(Birth { cluster: here, tenant }, |member| member.birth)
     }
 

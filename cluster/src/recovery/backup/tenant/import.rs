@@ -34,8 +34,18 @@ impl Cluster {
         if !Handle::current().block_on(self.wait_applied(position, CATCH_UP_WAIT)) {
             return Err(unavailable("this node is behind the others"));
         }
+        // An archive from before this cluster's restore counts as its own.
+        let (here, is_inherited) = (self.cluster_id(), self.continues(of.cluster, of.position));
+        let of = if is_inherited { ArchiveId { cluster: here, ..of } } else { of };
         let action = match content {
-            Content::Head(head) => Some(ImportAction::Begin { head, here: self.cluster_id(), replaces }),
+            Content::Head(mut head) => {
+                if is_inherited {
+                    head.id = of;
+                    let view = self.view();
+                    head.tenants.iter_mut().for_each(|one| one.birth = view.imports.birth(here, one.id));
+                }
+                Some(ImportAction::Begin { head, here, replaces })
+            }
             Content::Rows(rows) => Some(ImportAction::Rows(rows)),
             Content::Check => {
                 self.refuse_conflicts(of, by)?;
@@ -83,7 +93,9 @@ impl Cluster {
                 return Ok(());
             }
             Err(Refusal::NotInForce { needs, .. }) => {
-                format!("the archive needs state machine version {needs}: upgrade every node first")
+                format!(
+                    "the archive needs state machine version {needs}: upgrade every node, and raise the version"
+                )
             }
             Err(refusal @ (Refusal::Conflict(_) | Refusal::Invalid { .. })) => refusal.to_string(),
             Err(refusal) => return Err(unavailable(refusal)),
