@@ -67,7 +67,9 @@ fn print_deletions(planned: &Applied) {
 }
 
 pub(super) async fn export(client: Client, with_secrets: bool, format: Option<Format>) -> anyhow::Result<()> {
-    let config: ApplyFile = client.get("/v1/config", &[("with_secrets", bool_param(with_secrets))]).await?;
+    // A node of a later release has lists and fields that this program does not know.
+    let config: serde_json::Value =
+        client.get("/v1/config", &[("with_secrets", bool_param(with_secrets))]).await?;
     progress(
         "an export omits imported rates, fraud blocks, ledgers, and scheduled and repeating calls; \
         to move a cluster, use `tandem backup`",

@@ -2,14 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
-/// These files raise the version, or check that a node, a command or stored data fits it.
-const MECHANISM: [&str; 11] = [
+/// These files raise the version, or check that a node, a command, an export or stored data fits it.
+const MECHANISM: [&str; 12] = [
     "cluster/src/leadership/leader.rs",
     "cluster/src/leadership/lease.rs",
     "cluster/src/proposals/propose.rs",
     "cluster/src/recovery/offline.rs",
     "cluster/src/rpc/service.rs",
     "crates/api/admin/src/nodes/cluster_version.rs",
+    "crates/state/src/frame/config/apply_file.rs",
     "crates/state/src/frame/nodes/lifecycle.rs",
     "crates/state/src/frame/nodes/time.rs",
     "crates/state/src/frame/snapshot.rs",

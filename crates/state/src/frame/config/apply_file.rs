@@ -55,7 +55,7 @@ macro_rules! file {
                     tenants.map(|(id, tenant)| TenantSpec::export(self, id, tenant, with_secrets));
                 ApplyFile {
                     tenants: Some(tenants.collect()),
-                    $($list: Some(Submitted::exported(self.config(), TenantId::PROVIDER, with_secrets)),)*
+                    $($list: exported(self, $since, TenantId::PROVIDER, with_secrets),)*
                 }
             }
         }
@@ -63,6 +63,18 @@ macro_rules! file {
 }
 
 crate::for_each_provider_resource!(file);
+
+/// One list of an export. An empty list of a version that is not active is left out, because the previous release must
+/// be able to read the export.
+fn exported<T: ResourceTable>(
+    state: &State,
+    since: u16,
+    owner: TenantId,
+    with_secrets: bool,
+) -> Option<Vec<Submitted<T>>> {
+    let list = Submitted::exported(state.config(), owner, with_secrets);
+    (since <= state.apply_version || !list.is_empty()).then_some(list)
+}
 
 fn append<T>(list: &mut Option<Vec<T>>, more: Option<Vec<T>>) {
     if let Some(more) = more {
@@ -96,7 +108,7 @@ macro_rules! tenant_spec {
                 }
                 TenantSpec {
                     own: Submitted::all(&own),
-                    $($list: Some(Submitted::exported(state.config(), id, with_secrets)),)*
+                    $($list: exported(state, $since, id, with_secrets),)*
                 }
             }
 
@@ -162,6 +174,16 @@ mod tests {
 
     fn read(text: &str) -> Result<ApplyFile, String> {
         serde_json::from_str(text).map_err(|e| e.to_string())
+    }
+
+    #[test]
+    fn an_export_has_only_the_lists_of_the_active_version() {
+        for version in [6, 7] {
+            let export = crate::fixture::started().at_version(version).export_config(false);
+            let tenant = &export.tenants.as_ref().unwrap()[0];
+            assert_eq!([export.tax_rules.is_some(), tenant.rotas.is_some()], [version == 7; 2]);
+            assert!(export.trunks.is_some() && tenant.queues.is_some());
+        }
     }
 
     #[test]
