@@ -126,8 +126,9 @@ impl Node {
         }
     }
 
-    /// Waits for the state machine version that a request needs, if every node supports it. The leader activates it
-    /// within moments then: after a new cluster's start, and after the last node's upgrade.
+    /// Waits for the state machine version that a request needs, if every node supports it and this one does not
+    /// hold it back. The leader activates it within moments then: after a new cluster's start, and after the last
+    /// node's upgrade.
     async fn await_version(&self, principal: &Principal, command: &Command) -> Result<(), Refusal> {
         let active = || self.shared.view.load().apply_version;
         let Some(needs) = version::needed_by(principal, command, active()) else { return Ok(()) };
@@ -135,7 +136,7 @@ impl Node {
             || self.shared.view.load().nodes.records().values().all(|node| node.apply_version >= needs);
         let deadline = Instant::now() + VERSION_WAIT;
         while active() < needs {
-            if !is_supported() || Instant::now() >= deadline {
+            if !is_supported() || self.version_hold.accepted() < needs || Instant::now() >= deadline {
                 return Err(Refusal::NotInForce { needs, current: active() });
             }
             tokio::time::sleep(VERSION_POLL).await;

@@ -317,7 +317,8 @@ impl From<Refusal> for Problem {
             Refusal::NotInForce { needs, current } => {
                 let detail = format!(
                     "nothing was changed: this request needs state machine version {needs}, and version {current} is \
-                     active until every node is upgraded; finish the upgrade, then try again"
+                     active; finish the upgrade of every node, and if the version is held, run `tandem cluster version \
+                     --raise`"
                 );
                 return Problem::new(ErrorCode::UpgradePending, detail);
             }

@@ -73,7 +73,7 @@ codes! {
     ResourceChanged: CONFLICT, "Other requests kept changing the resource. Nothing was changed; try again.";
     StaleRequest: CONFLICT, "A call, registration, node or key changed while the request was under way.";
     OutcomeUnknown: CONFLICT, "The request may or may not have been applied, and is too old to retry.";
-    UpgradePending: CONFLICT, "The request needs a state machine version that not all nodes have.";
+    UpgradePending: CONFLICT, "The request needs a state machine version that is not active yet.";
     InsufficientCredit: CONFLICT, "The account cannot pay for the call or message.";
     SpendLimitReached: CONFLICT, "A spend limit is reached.";
     NumberClassBarred: CONFLICT, "The tenant may not call this class of numbers.";
