@@ -69,6 +69,12 @@ impl Hops {
         self.resolved.write().unwrap_or_else(PoisonError::into_inner).entry(of).or_default();
     }
 
+    /// Whether the first lookup of one of the trunk's proxies has yet to end.
+    pub(crate) fn is_looking_up(&self, trunk: &Trunk) -> bool {
+        let resolved = self.resolved.read().unwrap_or_else(PoisonError::into_inner);
+        trunk.proxies().any(|proxy| proxy.address().is_none() && !resolved.contains_key(&query(&proxy)))
+    }
+
     /// The alert for an outbound trunk whose proxies have all been looked up without a result.
     fn unresolved(&self, trunk: &Trunk) -> Option<Alert> {
         let resolved = self.resolved.read().unwrap_or_else(PoisonError::into_inner);

@@ -67,7 +67,9 @@ pub(crate) async fn serve(pings: Arc<TrunkPings>) {
         pings.client.node.cluster.polls().pause(SCAN_INTERVAL).await;
         let view = pings.client.node.cluster.view();
         let all = view.all_of::<Trunk>(TenantId::PROVIDER);
-        let trunks: Vec<&Trunk> = all.filter(|trunk| trunk.is_in_service(&view)).collect();
+        let trunks: Vec<&Trunk> = all
+            .filter(|trunk| trunk.is_in_service(&view) && !pings.client.env.hops.is_looking_up(trunk))
+            .collect();
         last_ping.retain(|name, _| {
             view.find::<Trunk>(TenantId::PROVIDER, name).is_some_and(|trunk| trunk.is_in_service(&view))
         });

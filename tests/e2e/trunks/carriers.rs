@@ -200,6 +200,20 @@ fn a_new_leader_registers_the_trunk_and_receives_inbound_calls() {
     eventually(3 * SOON, "an inbound call after the new leader registers", &mut rings);
 }
 
+/// A ping before that would find no address, and raise `trunk_down` until the next one.
+#[test]
+fn the_first_ping_of_a_new_trunk_waits_for_the_lookup_of_its_name() {
+    let demo = Demo::start();
+    let carrier = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+    carrier.set_read_timeout(Some(SOON)).unwrap();
+    let proxy = format!("sip:localhost:{}", carrier.local_addr().unwrap().port());
+    demo.apply(&serde_json::json!({"trunks": [{"name": "a", "proxy": proxy, "options_ping": "5m"}]}));
+    let mut nodes = std::collections::BTreeSet::new();
+    while nodes.len() < 3 {
+        nodes.insert(carrier.recv_from(&mut [0; 2_000]).expect("a ping from each node").1);
+    }
+}
+
 #[test]
 fn a_trunk_is_skipped_when_it_is_full_or_ignores_options_pings() {
     let demo = Demo::start();
