@@ -291,7 +291,7 @@ impl CdrView {
             interaction: cdr.interaction.to_string(),
             call: cdr.call.to_string(),
             attempt: cdr.attempt,
-            tenant: state.tenant_name(cdr.tenant),
+            tenant: state.owner_name(cdr.tenant),
             direction: variant_name(cdr.direction),
             from: cdr.from.number.clone(),
             from_name: cdr.from.name.clone(),

@@ -68,9 +68,9 @@ pub use trunk_test::{CheckResult, NewTrunkTestView, TrunkCheckView, TrunkTestSta
 pub use tandem_billing::cdr::variant_name;
 use tandem_state::{NodeId, Principal, State, TenantId};
 
-/// A tenant's name, or its numeric ID if it was deleted. The calls of a trunk test are the provider's.
+/// A tenant's name, or its numeric ID if it was deleted.
 pub fn tenant_name(state: &State, id: TenantId) -> String {
-    if id == TenantId::PROVIDER { "(provider)".to_owned() } else { state.tenant_name(id) }
+    state.owner_name(id)
 }
 
 /// A node's name, also after the node was removed.

@@ -35,6 +35,11 @@ impl Common {
         self.tenant(id).map_or_else(|| format!("#{id}"), |tenant| tenant.name.clone())
     }
 
+    /// Like [`Common::tenant_name`], for a record that may be the provider's, such as a call of a trunk test.
+    pub fn owner_name(&self, id: TenantId) -> String {
+        if id == TenantId::PROVIDER { "(provider)".to_owned() } else { self.tenant_name(id) }
+    }
+
     /// Like [`Common::tenant_name`], but prefers the display name.
     pub fn tenant_label(&self, id: TenantId) -> String {
         self.tenant(id).map_or_else(|| format!("#{id}"), |tenant| tenant.label().to_owned())
