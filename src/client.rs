@@ -335,7 +335,7 @@ impl Client {
                     self.last_responder.store(nth, Ordering::Relaxed);
                     return Ok((response.status().as_u16(), response.bytes().await?.to_vec()));
                 }
-                Err(error) if error.is_timeout() => last = Some(timeout_error(base)),
+                Err(error) if error.is_timeout() && !error.is_connect() => last = Some(timeout_error(base)),
                 Err(error) => {
                     last = Some(certificate_error(base, &error).unwrap_or_else(|| connect_error(base)))
                 }
@@ -418,9 +418,12 @@ fn tls_fault<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> 
     }
 }
 
+/// Begins the error of a connection that has failed.
+pub(crate) const NO_ANSWER: &str = "no node answers at";
+
 fn connect_error(base: &str) -> anyhow::Error {
     let hint = "is the node running? You can also use another node: --api http://HOST:PORT or TANDEM_API";
-    refused(format!("no node answers at {base}"), hint)
+    refused(format!("{NO_ANSWER} {base}"), hint)
 }
 
 fn timeout_error(base: &str) -> anyhow::Error {

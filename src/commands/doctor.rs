@@ -4,7 +4,7 @@ use tandem_api::views::{AlertKind, DoctorView, FindingView, PeerView};
 use tokio::task::JoinSet;
 
 use crate::cli::Format;
-use crate::client::Client;
+use crate::client::{Client, NO_ANSWER};
 use crate::failure::refused;
 use crate::output::{Cell, escape_controls, show, table};
 
@@ -17,6 +17,7 @@ pub(super) async fn run(client: Client, format: Format) -> anyhow::Result<()> {
         requests.spawn(async move { query_node(&client, &other).await });
     }
     let mut reports = requests.join_all().await;
+    excuse_unreachable(&first, &mut reports);
     reports.insert(0, first);
     reports.sort_by(|a, b| a.node.cmp(&b.node));
     show(format, &reports, |reports| format_reports(reports))?;
@@ -43,6 +44,25 @@ async fn query_node(client: &Client, other: &PeerView) -> DoctorView {
         findings: vec![unanswered(format!("{error:#}"))],
         others: Vec::new(),
     })
+}
+
+/// If this machine reaches no other node's API, although the first node reaches all those nodes, the cause is this
+/// machine's network. That is usual behind a proxy.
+fn excuse_unreachable(first: &DoctorView, others: &mut [DoctorView]) {
+    let is_hidden = |other: &DoctorView| {
+        let port = format!("port to {}", other.node);
+        first.findings.iter().any(|one| one.check == port && one.level == "ok")
+            && other.findings.iter().any(|one| one.check == UNANSWERED && one.what.contains(NO_ANSWER))
+    };
+    if others.iter().all(is_hidden) {
+        for one in others.iter_mut().flat_map(|other| &mut other.findings) {
+            one.level = "warning".into();
+            one.todo =
+                "the node runs, but was not checked: run `tandem doctor` on a node, or on a machine that \
+                        reaches each node's API"
+                    .into();
+        }
+    }
 }
 
 /// The finding for a node whose report could not be fetched.
@@ -177,6 +197,22 @@ n1,n2, clock: fix it
         let labels = |reports: &[DoctorView]| distinct(reports).pop().unwrap().0;
         assert_eq!(labels(&[report("n1", down()), report("n2", Vec::new()), report("n3", Vec::new())]), "n1");
         assert_eq!(labels(&[report("n1", down()), report("n2", vec![unanswered(String::new())])]), "cluster");
+    }
+
+    #[test]
+    fn running_nodes_that_this_machine_cannot_reach_are_no_failure() {
+        let report = |node: &str, findings| DoctorView { node: node.into(), findings, others: Vec::new() };
+        let port = |node, level: &str| FindingView { level: level.into(), ..warning(node, "") };
+        let silent = || vec![unanswered(format!("{NO_ANSWER} https://n"))];
+        // The first node's view of n3; n3's own findings; the level of n2's missing report.
+        for (seen, own, level) in
+            [("ok", silent(), "warning"), (FAILURE, silent(), FAILURE), ("ok", vec![], FAILURE)]
+        {
+            let first = report("n1", vec![port("port to n2", "ok"), port("port to n3", seen)]);
+            let mut others = [report("n2", silent()), report("n3", own)];
+            excuse_unreachable(&first, &mut others);
+            assert_eq!(others[0].findings[0].level, level);
+        }
     }
 
     #[test]
