@@ -49,7 +49,7 @@ pub(super) async fn restore(
         let older = older.unwrap_or_else(|| "no older backup is known to have it".to_owned());
         progress(&escape_controls(&format!("missing: {loss}; {older}")));
     }
-    progress(&summary(&head, &config));
+    progress(&summary(&head, &config, options.is_drill));
     if options.is_drill {
         progress("this copy is a drill, and does nothing outside");
     } else if original.is_alive().await {
@@ -87,14 +87,15 @@ fn with_older_backups(
     losses
 }
 
-fn summary(head: &BackupHead, config: &Config) -> String {
+fn summary(head: &BackupHead, config: &Config, is_drill: bool) -> String {
+    let more = if is_drill { "" } else { "; then `tandem cluster invite` for two more nodes" };
     let names = ["CDRs", "events", "audit records", "ledger entries", "chat records"];
     let records = head.records.iter().zip(names).map(|(count, name)| format!("{count} {name}"));
     let records = records.collect::<Vec<_>>().join(", ");
     format!(
         "restored cluster {} at Raft log position {} as a new cluster, with {records}.\n\
          Tokens remain valid; phones must register again.\n\
-         next: tandem node run --config {}; then `tandem cluster invite` for two more nodes",
+         next: `systemctl start tandem`, or `tandem node run --config {}`{more}",
         head.cluster_id,
         head.position,
         config.path.display()
