@@ -311,9 +311,11 @@ async fn a_busy_worker_relays_bursts_in_order_and_to_the_right_phones() {
             assert_eq!((received, from), (payload(call, sequence), local(session, B)));
         }
     }
-    // Single packets at different sockets leave no backlog.
+    // A worker pauses when it has caught up. If this thread waited in `receive`, the relayed packet could wake it on the
+    // worker's core, and its next packet would keep the worker busy.
     for (session, alice, bob) in &calls {
         alice.send_to(&packet(20), local(session, A)).expect("sent");
+        tokio::time::sleep(Duration::from_millis(2)).await;
         receive(bob);
     }
     assert_ne!(engine.counters().pauses, 0);
