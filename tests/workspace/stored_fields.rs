@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 /// The version of the newest release.
-const NEWEST_CLOSED: u16 = 6;
+const NEWEST_CLOSED: u16 = 7;
 const OPEN: u16 = NEWEST_CLOSED + 1;
 
 /// Each stored file hash without the mark `file`, by how its file is kept.
@@ -47,57 +47,17 @@ const FILES: [(&str, &[&str]); 4] = [
 
 /// Each time without the mark `deadline` that the open version stores, by what a step of cluster time does to it.
 const TIMES: [(&str, &[&str]); 2] = [
-    (
-        "`Subject::shift_times` or `config/shift.rs` moves it",
-        &["Suspicion.witnessed", "TestRun.started", "TestRun.reported", "LadderMessage.at"],
-    ),
-    (
-        "it stays, as a record of the past or a date of the calendar",
-        &[
-            "AnnouncedPeriod.ends",
-            "AnnouncedPeriod.starts",
-            "Announcement.ends",
-            "Announcement.starts",
-            "CallNote.written_at",
-            "CallPriceChange.from",
-            "CallPriceNotice.from",
-            "Collection.created",
-            "CustomerChange.created",
-            "CustomerChange.undone",
-            "Erasure.imported_until",
-            "Occurrence.at",
-            "PhoneVerdict.at",
-            "Pool.changed",
-            "Prepaid.charged",
-            "ScheduledCall.due",
-            "ScheduledCall.last_occurrence",
-            "ScreeningVersion.since",
-            "Warrant.until",
-            "WarrantChange.at",
-        ],
-    ),
+    ("`Subject::shift_times` or `config/shift.rs` moves it", &[]),
+    ("it stays, as a record of the past or a date of the calendar", &[]),
 ];
 
 /// Each field of the open version whose example is a phone number and that is not marked `dialled`, by what happens
 /// if that number does not exist.
 const NUMBERS: [(&str, &[&str]); 4] = [
     ("`refers_to` returns it, so it exists", &[]),
-    (
-        "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",
-        &["Rota.escalation", "Rota.members", "RotaShift.to"],
-    ),
-    ("an alert names it", &["TestSchedule.did"]),
-    (
-        "no call looks it up",
-        &[
-            "CountryNumbers.emergency",
-            "CountryNumbers.free",
-            "LegalHold.number",
-            "ScreeningRule.numbers",
-            "TaxRule.postcodes",
-            "TestSchedule.via",
-        ],
-    ),
+    ("there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`", &[]),
+    ("an alert names it", &[]),
+    ("no call looks it up", &[]),
 ];
 
 /// A field, a variant, or a field of a variant.

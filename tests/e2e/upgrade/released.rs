@@ -220,6 +220,11 @@ fn a_backup_of_format_6_restores_all_data() {
     assert_backup_restores(&Fixture::unpack(6));
 }
 
+#[test]
+fn a_backup_of_format_7_restores_all_data() {
+    assert_backup_restores(&Fixture::unpack(7));
+}
+
 fn assert_backup_restores(fixture: &Fixture) {
     let (succeeded, stderr) = fixture.restore();
     assert!(succeeded && !stderr.contains("migrated"), "{stderr}");
@@ -250,6 +255,11 @@ fn a_data_directory_of_format_6_opens_with_all_data() {
 }
 
 #[test]
+fn a_data_directory_of_format_7_opens_with_all_data() {
+    assert_directory_opens(&Fixture::unpack(7), |_| ());
+}
+
+#[test]
 fn a_tenant_archive_of_format_5_is_imported_with_all_data() {
     assert_archive_imports(Fixture::unpack(5));
 }
@@ -257,6 +267,11 @@ fn a_tenant_archive_of_format_5_is_imported_with_all_data() {
 #[test]
 fn a_tenant_archive_of_format_6_is_imported_with_all_data() {
     assert_archive_imports(Fixture::unpack(6));
+}
+
+#[test]
+fn a_tenant_archive_of_format_7_is_imported_with_all_data() {
+    assert_archive_imports(Fixture::unpack(7));
 }
 
 /// Release 1.0.0 has exported acme at the time below, after 101 had taken a call from the PSTN. That left a row, which

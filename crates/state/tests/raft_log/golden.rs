@@ -139,8 +139,8 @@ fn a_closed_version_gains_no_resource_type_and_no_step() {
     let types =
         |version| (1..128).filter(|n| decode::<Kind>(&tag(*n), ApplyVersion(version)).is_ok()).count();
     let steps = |version| Step::KINDS.iter().filter(|kind| Step::kind_since(kind) <= version).count();
-    assert_eq!([1, 2, 3, 4, 5, 6].map(types), [26, 26, 37, 54, 64, 64]);
-    assert_eq!([1, 2, 3, 4, 5, 6].map(steps), [18, 18, 18, 19, 22, 22]);
+    assert_eq!([1, 2, 3, 4, 5, 6, 7].map(types), [26, 26, 37, 54, 64, 64, 75]);
+    assert_eq!([1, 2, 3, 4, 5, 6, 7].map(steps), [18, 18, 18, 19, 22, 22, 22]);
 }
 
 /// The variant number in a value's encoding.
