@@ -17,12 +17,11 @@ pub(super) fn apply(document: &mut Value) {
         remove(document, &format!("{schema}/properties/{key}"), "default");
     }
     if let Some(Value::Object(schemas)) = document.pointer_mut("/components/schemas") {
+        schemas.values_mut().for_each(remove_defaults_of_times);
         flatten_tenant_file(schemas);
         name_setting(schemas, "forward", "SettingForward");
         name_setting(schemas, "speed_dial", "SettingSpeedDial");
     }
-    // The default is the stored zero, which is not a time.
-    remove(document, "Appointment/properties/at", "default");
     // `GET /v1/config` returns these.
     remove(document, "Extension/properties/password_digest", "writeOnly");
     remove(document, "User/properties/password_hash", "writeOnly");
@@ -43,6 +42,17 @@ fn add_further_media_types(document: &mut Value, route: &Route) {
 fn remove(document: &mut Value, schema: &str, keyword: &str) {
     if let Some(Value::Object(schema)) = document.pointer_mut(&format!("/components/schemas/{schema}")) {
         schema.shift_remove(keyword);
+    }
+}
+
+/// The derived default of a time is its stored zero. A generator drops such a schema, and all that contain it.
+fn remove_defaults_of_times(schema: &mut Value) {
+    let Some(Value::Object(fields)) = schema.get_mut("properties") else { return };
+    for field in fields.values_mut().filter_map(Value::as_object_mut) {
+        let is_time = field.get("format").is_some_and(|format| format == "date-time");
+        if is_time && field.get("default").is_some_and(Value::is_number) {
+            field.shift_remove("default");
+        }
     }
 }
 
@@ -129,7 +139,12 @@ mod tests {
     #[test]
     fn the_schemas_avoid_what_the_python_generator_rejects() {
         let schemas = &committed()["components"]["schemas"];
-        assert_eq!(schemas["Appointment"]["properties"]["at"].get("default"), None);
+        for (name, schema) in schemas.as_object().unwrap() {
+            for (key, field) in schema["properties"].as_object().into_iter().flatten() {
+                let is_text = field["type"].to_string().contains("string");
+                assert!(!(is_text && field["default"].is_number()), "{name}.{key}");
+            }
+        }
         assert_eq!(schemas["SettingForward"]["required"], json!(["when", "to"]));
         assert_eq!(schemas["SettingSpeedDial"]["required"], json!(["key", "to"]));
     }
