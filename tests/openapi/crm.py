@@ -22,6 +22,8 @@ def connection(api: Api) -> None:
 
 def phone_book(api: Api) -> None:
     body = api.example("Contact", "id", numbers=[api.example("ContactNumber")])
+    added = api.call("post_tenants_tenant_contacts", TENANT, body={"name": "Eve", "numbers": [{"number": "+4412345"}]})
+    api.call("delete_tenants_tenant_contacts_key", TENANT, added["id"])
     api.call("put_tenants_tenant_contacts_key", TENANT, "dana", body=body)
     assert api.call("post_tenants_tenant_phone_book", TENANT, body=b"Name,Phone\nBob,102\n")["added"] == 1
     assert api.call("get_tenants_tenant_contacts_key", TENANT, "bob")["name"] == "Bob"

@@ -90,7 +90,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("tenants_tenant_extensions_key", (tenant, "101"), extension),
         ("tenants_tenant_queues_key", (tenant, "support"), example("Queue", "name music")),
         ("tenants_tenant_mailboxes_key", (tenant, "290"), example("SharedMailbox", "number")),
-        ("tenants_tenant_rooms_key", (tenant, "board"), example("Room", "name")),
+        ("tenants_tenant_rooms_key", (tenant, "board"), example("Room", "name plays emergency")),
         ("tenants_tenant_ring_groups_key", (tenant, "front"), example("RingGroup", "name overflow")),
         ("tenants_tenant_rotas_key", (tenant, "on-call"), example("Rota", "name overflow shifts escalation")),
         ("tenants_tenant_chat_groups_key", (tenant, "sales"), example("ChatGroup", "name")),
